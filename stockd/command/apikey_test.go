@@ -11,7 +11,7 @@ import (
 
 // TestAPIKeys creates, lists and revokes API keys.
 func TestAPIKeys(t *testing.T) {
-	financeLedger(t)
+	useEmptyLedger(t)
 	expectOutput(t, failure.Done, []string{"apikey", "create", "--person", "a tester", "--role", "box_office,gate",
 		"--scope", "gate,sell",
 		"door"}, "trk_")
@@ -33,7 +33,7 @@ func TestAPIKeys(t *testing.T) {
 	expectOutput(t, failure.Misused, append(lost, file), "choose another name")
 	expectOutput(t, failure.Misused, append(lost, file+".new"), "choose another name")
 	if _, err := os.Stat(file + ".new"); !os.IsNotExist(err) {
-		t.Errorf("a file without a key is left: %v", err)
+		t.Errorf("the failed command left a key file behind: %v", err)
 	}
 	info, err := os.Stat(file)
 	text, _ := os.ReadFile(file)

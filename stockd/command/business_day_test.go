@@ -6,8 +6,8 @@ import (
 	"ticketrush/stockd/command/failure"
 )
 
-// businessDay tests setting and showing the end of the business day.
-func businessDay(t *testing.T) {
+// checkBusinessDay tests setting and showing the end of the business day.
+func checkBusinessDay(t *testing.T) {
 	t.Helper()
 	expectOutput(t, failure.Done, []string{"business-day"}, "business days end at midnight UTC", " at 00:00 UTC")
 	expectOutput(t, failure.Done, []string{"business-day", "--ends", "04:00", "--time-zone", "Europe/Berlin"},

@@ -69,13 +69,13 @@ func TestConcurrentDemosCleanUp(t *testing.T) {
 		case ready[1] = <-two:
 			two = nil
 		case code := <-oneEnded:
-			t.Fatalf("the first demo ended with %d: %s", code, oneErrs)
+			t.Fatalf("the first demo exited with code %d: %s", code, oneErrs)
 		case code := <-twoEnded:
-			t.Fatalf("the second demo ended with %d: %s", code, twoErrs)
+			t.Fatalf("the second demo exited with code %d: %s", code, twoErrs)
 		}
 	}
 	if ready[0].API[0] == ready[1].API[0] || ready[0].Postgres == ready[1].Postgres {
-		t.Errorf("they share ports or a ledger: %v and %v", ready[0], ready[1])
+		t.Errorf("the demos share a port or a ledger: %v and %v", ready[0], ready[1])
 	}
 	for _, r := range ready {
 		key := write(t, "key", r.APIKey+"\n")
@@ -110,12 +110,12 @@ func TestConcurrentDemosCleanUp(t *testing.T) {
 		t.Errorf("the second demo: exit code %d: %s", code, twoErrs)
 	}
 	if left, err := os.ReadDir(short); err != nil || len(left) > 0 {
-		t.Errorf("they left %v behind, %v", left, err)
+		t.Errorf("the demos left %v behind; error %v", left, err)
 	}
 	for _, r := range ready {
 		if resp, err := http.Get(r.API[0] + "/healthz"); err == nil {
 			resp.Body.Close()
-			t.Errorf("%s still answers", r.API[0])
+			t.Errorf("%s still responds after shutdown", r.API[0])
 		}
 	}
 }
@@ -132,23 +132,23 @@ func TestDemoInterruptedDuringStartupCleansUp(t *testing.T) {
 	}
 	t.Setenv("TMPDIR", short)
 	ctx, stop := context.WithCancel(t.Context())
-	seen := &until{text: "nodes", then: stop}
+	seen := &triggerWriter{text: "nodes", then: stop}
 	var out bytes.Buffer
 	if code := run(ctx, []string{"demo", "--no-edge", "--nodes", "1"}, console{out: &out, err: seen}); code == 0 {
-		t.Error("exit code 0")
+		t.Error("exit code 0, want a failure")
 	}
 	if left, err := os.ReadDir(short); err != nil || len(left) > 0 {
-		t.Errorf("it left %v behind, %v", left, errors.Join(err))
+		t.Errorf("the demo left %v behind; error %v", left, errors.Join(err))
 	}
 }
 
-// until is a writer that calls a function once a given string has been written.
-type until struct {
+// triggerWriter calls then whenever a write contains text.
+type triggerWriter struct {
 	text string
 	then func()
 }
 
-func (u *until) Write(p []byte) (int, error) {
+func (u *triggerWriter) Write(p []byte) (int, error) {
 	if bytes.Contains(p, []byte(u.text)) {
 		u.then()
 	}

@@ -18,7 +18,7 @@ import (
 
 // TestEraseCommand checks that erase reports each target separately: erased, unknown, still in use or already erased.
 func TestEraseCommand(t *testing.T) {
-	financeLedger(t)
+	useEmptyLedger(t)
 	keys := filepath.Join(t.TempDir(), "secrets.keys")
 	expectOutput(t, failure.Done, []string{"keys", "new", "--out", keys})
 	t.Setenv("STOCKD_SECRETS_FILE", keys)
@@ -30,12 +30,12 @@ func TestEraseCommand(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	const over, coming, unknown = "tkt_01890a5d-ac96-7774-bcce-b302099a8001", "tkt_01890a5d-ac96-7774-bcce-b302099a8002",
+	const past, future, unknown = "tkt_01890a5d-ac96-7774-bcce-b302099a8001", "tkt_01890a5d-ac96-7774-bcce-b302099a8002",
 		"tkt_01890a5d-ac96-7774-bcce-b302099a8003"
 	// The account's ID starts with the same prefix as a pseudonym.
 	const composed, decomposed = "Jos\u00e9", "Jose\u0301"
 	insertTickets(t, os.Getenv("STOCKD_POSTGRES"), serve.BuyersKeys(ring)[0].Owner("a_812"),
-		serve.BuyersKeys(ring)[0].Buyer("", composed), over, coming)
+		serve.BuyersKeys(ring)[0].Buyer("", composed), past, future)
 	// Buyers and accounts must still be found after a key rotation.
 	fresh, err := pass.NewKeysFile()
 	if err != nil {
@@ -50,19 +50,19 @@ func TestEraseCommand(t *testing.T) {
 		"--ticket "+unknown+": the ledger has no such ticket")
 	expectOutput(t, failure.Misused, []string{"erase", "--order", "ord_01890a5d-ac96-8774-bcce-b302099a8057"},
 		"--order ord_01890a5d-ac96-8774-bcce-b302099a8057: the ledger has no such order")
-	expectOutput(t, failure.Failed, []string{"erase", "--ticket", coming},
-		coming+": the ticket is still needed: its event begins ", "--force")
-	expectOutput(t, failure.Done, []string{"erase", "--ticket", over}, over+": erased 1 of ticket_holders, 1 of tickets\n")
-	expectOutput(t, failure.Done, []string{"erase", "--ticket", strings.TrimPrefix(over, "tkt_")},
-		over+": erased there was nothing left\n")
+	expectOutput(t, failure.Failed, []string{"erase", "--ticket", future},
+		future+": the ticket is still needed: its event begins ", "--force")
+	expectOutput(t, failure.Done, []string{"erase", "--ticket", past}, past+": erased 1 of ticket_holders, 1 of tickets\n")
+	expectOutput(t, failure.Done, []string{"erase", "--ticket", strings.TrimPrefix(past, "tkt_")},
+		past+": erased there was nothing left\n")
 	expectOutput(t, failure.Misused, []string{"erase", "--account", "u_813"},
 		"--account: the ledger has no ticket that was given to this account")
 	expectOutput(t, failure.Misused, []string{"erase", "--buyer", "ada@example.org"},
 		"--buyer: the ledger has no order of this buyer")
 	expectOutput(t, failure.Done, []string{"erase", "--account", "a_812", "--force"},
-		coming+": erased 1 of ticket_holders, 1 of tickets\n")
+		future+": erased 1 of ticket_holders, 1 of tickets\n")
 	expectOutput(t, failure.Done, []string{"erase", "--buyer", decomposed, "--force"},
-		"ord_"+strings.TrimPrefix(coming, "tkt_")+": erased ")
+		"ord_"+strings.TrimPrefix(future, "tkt_")+": erased ")
 }
 
 // insertTickets inserts tickets that were transferred to an account. The first is for a past event, the others for a

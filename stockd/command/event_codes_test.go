@@ -9,13 +9,13 @@ import (
 	"ticketrush/client/shop"
 )
 
-// withGala starts a node with the event "gala". The returned function runs `stockd event` against it and checks the
+// startGala starts a node with the event "gala". The returned function runs `stockd event` against it and checks the
 // exit code.
-func withGala(t testing.TB) (url string, event func(exit int, args ...string) (out, errs string)) {
+func startGala(t testing.TB) (url string, event func(exit int, args ...string) (out, errs string)) {
 	t.Helper()
 	n := newTestNode(t)
 	n.start()
-	t.Cleanup(n.end)
+	t.Cleanup(n.shutdown)
 	url = "http://" + n.addr[0]
 	api, err := apiFlags{URL: url, APIKeyFile: n.file("api")}.client()
 	if err != nil {
@@ -43,11 +43,11 @@ func withGala(t testing.TB) (url string, event func(exit int, args ...string) (o
 }
 
 func TestChangesAndCodesByCommand(t *testing.T) {
-	url, event := withGala(t)
+	url, event := startGala(t)
 	list := write(t, "members.csv", "\ufeffMembers\r\n\r\nName;Code\r\nAda; k7qx–93mz–aa \r\nBen;P4TT8WWE21\r\n")
 	for _, step := range []struct {
 		exit       int
-		line, says string
+		line, want string
 	}{
 		{0, "change gala --name Ball --dry-run", "nothing was changed"},
 		{0, "list", `"Gala"`},
@@ -67,8 +67,8 @@ func TestChangesAndCodesByCommand(t *testing.T) {
 		{0, "codes list gala", "club   2      1"},
 		{0, "codes list gala club", "k7qx-93mz-aa  1     0"},
 	} {
-		if out, errs := event(step.exit, strings.Fields(step.line)...); !strings.Contains(out+errs, step.says) {
-			t.Errorf("%s: want %q in %s%s", step.line, step.says, out, errs)
+		if out, errs := event(step.exit, strings.Fields(step.line)...); !strings.Contains(out+errs, step.want) {
+			t.Errorf("%s: want %q in %s%s", step.line, step.want, out, errs)
 		}
 	}
 	ev, err := shop.New(shop.Options{URL: url, Code: "K7QX93MZAA"}).Event(t.Context(), "gala")
@@ -79,7 +79,7 @@ func TestChangesAndCodesByCommand(t *testing.T) {
 
 // BenchmarkCodes creates 10,000 sale codes through the command, on a node with a durable ledger.
 func BenchmarkCodes(b *testing.B) {
-	_, event := withGala(b)
+	_, event := startGala(b)
 	for i := 0; b.Loop(); i++ {
 		out, _ := event(0, "codes", "create", "gala", fmt.Sprint("batch-", i), "--count", "10000", "--discount", "10%")
 		if n := strings.Count(out, "\n"); n != 10_000 {
@@ -87,7 +87,7 @@ func BenchmarkCodes(b *testing.B) {
 		}
 	}
 	if each := b.Elapsed() / time.Duration(b.N); each > 2*time.Second {
-		b.Errorf("10,000 codes take %v, the bound is 2s", each)
+		b.Errorf("10,000 codes took %v, want at most 2s", each)
 	}
 }
 

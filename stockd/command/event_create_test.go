@@ -93,17 +93,17 @@ func TestEventCreateReportsLineNumbers(t *testing.T) {
 
 func TestEventCreateRejectsMalformedJSON(t *testing.T) {
 	t.Setenv("STOCKD_API_KEY", "trk_x")
-	for name, c := range map[string]struct{ file, says string }{
-		"cut off":      {"{\"slug\": \"fest\",\n\"name\":", "line 2"},
-		"a list":       {`[{"slug": "fest"}]`, "does not begin with {"},
-		"two":          {`{"slug": "fest"} {}`, "unexpected data after the object"},
-		"a comma":      {"{\"slug\": \"fest\",\n}", "not a JSON object"},
-		"nothing":      {"", "not a JSON object"},
-		"Windows-1252": {"{\"name\": \"Fr\xfchling\"}", "save the file as UTF-8"},
+	for name, c := range map[string]struct{ file, want string }{
+		"truncated":      {"{\"slug\": \"fest\",\n\"name\":", "line 2"},
+		"array":          {`[{"slug": "fest"}]`, "does not begin with {"},
+		"two":            {`{"slug": "fest"} {}`, "unexpected data after the object"},
+		"trailing comma": {"{\"slug\": \"fest\",\n}", "not a JSON object"},
+		"nothing":        {"", "not a JSON object"},
+		"Windows-1252":   {"{\"name\": \"Fr\xfchling\"}", "save the file as UTF-8"},
 	} {
 		code, _, errs := stockd(t, "event", "create", write(t, "event.json", c.file), "--url", "http://127.0.0.1:1")
-		if code != failure.Misused || !strings.Contains(errs, c.says) {
-			t.Errorf("%s: %d %s, want %q", name, code, errs, c.says)
+		if code != failure.Misused || !strings.Contains(errs, c.want) {
+			t.Errorf("%s: %d %s, want %q", name, code, errs, c.want)
 		}
 	}
 }
@@ -129,9 +129,9 @@ func TestEventChange(t *testing.T) {
 		flags...)...); code != failure.Misused || !strings.Contains(errs, "--ends-at") {
 		t.Errorf("%d: %s", code, errs)
 	}
-	const says = `--ends-at: "Christmas" is not a time: write it as '2027-07-24 20:00'`
+	const want = `--ends-at: "Christmas" is not a time: write it as '2027-07-24 20:00'`
 	if code, _, errs := stockd(t, append([]string{"event", "change", "fest", "--ends-at", "Christmas"},
-		flags...)...); code != failure.Misused || !strings.Contains(errs, says) {
+		flags...)...); code != failure.Misused || !strings.Contains(errs, want) {
 		t.Errorf("%d: %s", code, errs)
 	}
 	if code, _, errs := stockd(t, append([]string{"event", "postpone", "fest", "--starts-at",

@@ -10,7 +10,7 @@ import (
 func TestBoxOfficeCommands(t *testing.T) {
 	n := newTestNode(t)
 	n.start()
-	defer n.end()
+	defer n.shutdown()
 	event := func(wantCode int, want, line string) (firstWord string) {
 		t.Helper()
 		code, out, errs := stockd(t,
@@ -42,7 +42,7 @@ func TestBoxOfficeCommands(t *testing.T) {
 	order := event(0, "40.00 EUR, cash", sell+" --seats N-1-2,N-1-3")
 	event(0, "200.00 EUR", sell+" --area floor --quantity 10")
 	if pdf, err := os.ReadFile(n.file("tickets.pdf")); !strings.HasPrefix(string(pdf), "%PDF") {
-		t.Errorf("no tickets: %v", err)
+		t.Errorf("the tickets file is not a PDF; error %v", err)
 	}
 	event(0, "public 23 0 0 13 240.00 EUR", "report gala --by allocation")
 	event(0, "40.00 EUR; dry run", "refund --dry-run "+order)

@@ -18,7 +18,7 @@ const sheetOfSeats = "Block;Reihe;Platz;Kategorie;Pl\xe4tze\r\nParkett;1;1;Gold;
 func TestEventFromASheetWithDryRuns(t *testing.T) {
 	n := newTestNode(t)
 	n.start()
-	defer n.end()
+	defer n.shutdown()
 	db, err := sql.Open("postgres", n.dsn)
 	if err != nil {
 		t.Fatal(err)
@@ -37,7 +37,7 @@ func TestEventFromASheetWithDryRuns(t *testing.T) {
 		code, out, errs := stockd(t, slices.Concat([]string{"event"}, args,
 			[]string{"--url", "http://" + n.addr[0], "--api-key-file", n.file("api")})...)
 		if (code == failure.Done) != works || !strings.Contains(out+errs, want) || (stored() != before) != writes {
-			t.Errorf("%q exits with %d, and should say %q; ledger %s, then %s\n%s%s", args, code, want, before, stored(),
+			t.Errorf("%q: exit code %d, want output %q; ledger before %s, after %s\n%s%s", args, code, want, before, stored(),
 				out, errs)
 		}
 		return out
@@ -45,7 +45,7 @@ func TestEventFromASheetWithDryRuns(t *testing.T) {
 	both := func(dry, done string, args ...string) string {
 		t.Helper()
 		if out := event(true, false, dry, append(args, "--dry-run")...); !strings.Contains(out, "nothing was changed") {
-			t.Errorf("%q does not say that it was a dry run:\n%s", args, out)
+			t.Errorf("%q: the output does not mention the dry run:\n%s", args, out)
 		}
 		return event(true, true, done, args...)
 	}
@@ -86,11 +86,11 @@ func TestEventFromASheetWithDryRuns(t *testing.T) {
 }
 
 // Older nodes ignore dry_run, but reject a write that has no idempotency key.
-func TestDryRunCancelsNothingAtAnEarlierNode(t *testing.T) {
+func TestDryRunCancelsNothingOnOlderNode(t *testing.T) {
 	t.Setenv("STOCKD_API_KEY", "trk_x")
 	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.Header.Get("Idempotency-Key") != "" {
-			t.Error("the node cancels the event")
+			t.Error("the dry run has an idempotency key, so an older node would cancel the event")
 		}
 		http.Error(w, `{"type":"/problems/key-missing","title":"No key","status":400}`, http.StatusBadRequest)
 	}))

@@ -11,8 +11,8 @@ import (
 	"ticketrush/stockd/command/failure"
 )
 
-// financeLedger creates an empty ledger and points the commands at it.
-func financeLedger(t *testing.T) {
+// useEmptyLedger creates an empty ledger and points the commands at it.
+func useEmptyLedger(t *testing.T) {
 	t.Helper()
 	server := ledgertest.StartServer(t)
 	t.Setenv("STOCKD_POSTGRES", server.DSN("postgres"))
@@ -31,7 +31,7 @@ func expectOutput(t *testing.T, code int, args []string, want ...string) string 
 }
 
 func TestSettlementImport(t *testing.T) {
-	financeLedger(t)
+	useEmptyLedger(t)
 	const header = "txn,category,ref,gross,fee,currency,at\n"
 	june := write(t, "june.csv", header+"t1,charge,pi_1,12.00,0.30,EUR,2026-06-01\nt2,fee,,-1.50,0,EUR,2026-06-02\n")
 	expectOutput(t, failure.Done, []string{"settlement", "import", june}, "june.csv of sandbox: 2 lines, 2 of them new",
@@ -64,7 +64,7 @@ func TestSettlementImport(t *testing.T) {
 }
 
 func TestSettlementWithdraw(t *testing.T) {
-	financeLedger(t)
+	useEmptyLedger(t)
 	expectOutput(t, failure.Done, []string{"settlement", "list"}, "nothing was imported yet")
 	expectOutput(t, failure.Failed, []string{"settlement", "sample"}, "the sandbox bank has settled nothing")
 	june := write(t, "june.csv", "txn,category,ref,gross,fee,currency,at\nt1,charge,pi_1,12.00,0.30,EUR,2026-06-01\n"+
@@ -84,7 +84,7 @@ func TestSettlementWithdraw(t *testing.T) {
 }
 
 func TestRefundCommand(t *testing.T) {
-	financeLedger(t)
+	useEmptyLedger(t)
 	expectOutput(t, failure.Done, []string{"refund", "list"}, "none")
 	expectOutput(t, failure.Done, []string{"refund", "list", "--json"}, "[]")
 	expectOutput(t, failure.Misused, []string{"refund", "assign", "re_1"}, "--seat", "--reason")
@@ -92,7 +92,7 @@ func TestRefundCommand(t *testing.T) {
 }
 
 func TestCloseDayAndProve(t *testing.T) {
-	financeLedger(t)
+	useEmptyLedger(t)
 	dir := t.TempDir()
 	key, file, proof := filepath.Join(dir, "closer.key"), filepath.Join(dir, "checkpoints.jsonl"),
 		filepath.Join(dir, "proof.json")
@@ -139,7 +139,7 @@ func TestCloseDayAndProve(t *testing.T) {
 		"settlement.csv: 1 rows")
 	expectOutput(t, failure.Misused, []string{"export", "settlement", "--locale", "xx", "--force", "--out", books},
 		`no locale "xx"`)
-	businessDay(t)
+	checkBusinessDay(t)
 	t.Setenv("STOCKD_POSTGRES", "") // verifying a proof must not need a database
 	expectOutput(t, failure.Done, []string{"prove", "--verify", proof, "--key", key + ".pub"},
 		"posting 1 (settlement:sandbox:t2, 1.50 EUR from 5100 to 1100:sandbox) is leaf 0 of the 1 that ticketrush-ledger "+

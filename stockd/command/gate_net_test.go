@@ -19,15 +19,15 @@ import (
 	"ticketrush/stockd/ticket/gate"
 )
 
-// gateAPI starts a stub node that delegates each request to answer, and returns the flags that select it.
-func gateAPI(t *testing.T, answer func(path string, body []byte) (status int, text string)) []string {
+// gateAPI starts a stub node that delegates each request to respond, and returns the flags that select it.
+func gateAPI(t *testing.T, respond func(path string, body []byte) (status int, text string)) []string {
 	t.Helper()
 	api := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		body, err := io.ReadAll(r.Body)
 		if err != nil || r.Header.Get("Authorization") != "Bearer door" {
 			t.Errorf("%s: %q, %v", r.URL.Path, r.Header.Get("Authorization"), err)
 		}
-		status, text := answer(r.URL.Path, body)
+		status, text := respond(r.URL.Path, body)
 		w.Header().Set("Content-Type", "application/json")
 		w.WriteHeader(status)
 		_, _ = io.WriteString(w, text) // the command reports a failed read itself
@@ -53,30 +53,30 @@ func TestGateFetch(t *testing.T) {
 	})
 	out := filepath.Join(t.TempDir(), "fetched.json")
 	fetch := append([]string{"gate", "fetch", "night", "--out", out}, at...)
-	if code, said, errs := stockd(t, fetch...); code != 0 || !strings.Contains(said, "Night, 1 tickets sold, 0 void") {
-		t.Fatalf("%d %s %s", code, said, errs)
+	if code, stdout, errs := stockd(t, fetch...); code != 0 || !strings.Contains(stdout, "Night, 1 tickets sold, 0 void") {
+		t.Fatalf("%d %s %s", code, stdout, errs)
 	}
-	for name, answer := range map[string]struct {
+	for name, tc := range map[string]struct {
 		status int
 		text   string
 		code   int
-		says   string
+		want   string
 	}{
 		"another format": {200, strings.Replace(string(good), "ticketrush-gate/1", "ticketrush-gate/9", 1), 1,
 			"fetch it again"},
-		"no keys":    {200, strings.Replace(string(good), `"keys":{"1":`, `"keys":{"x":`, 1), 1, "fetch it again"},
-		"half of it": {200, string(good[:len(good)/2]), 1, "unexpected end"},
-		"no such scope": {403, `{"type":"/problems/forbidden","title":"Not allowed","status":403,"detail":"The API key ` +
+		"no keys":   {200, strings.Replace(string(good), `"keys":{"1":`, `"keys":{"x":`, 1), 1, "fetch it again"},
+		"truncated": {200, string(good[:len(good)/2]), 1, "unexpected end"},
+		"missing scope": {403, `{"type":"/problems/forbidden","title":"Not allowed","status":403,"detail":"The API key ` +
 			`door lacks the scope gate."}`, 1, "lacks the scope gate"},
 	} {
-		status, text = answer.status, answer.text
-		if code, _, errs := stockd(t, fetch...); code != answer.code || !strings.Contains(errs, answer.says) {
+		status, text = tc.status, tc.text
+		if code, _, errs := stockd(t, fetch...); code != tc.code || !strings.Contains(errs, tc.want) {
 			t.Errorf("%s: %d %s", name, code, errs)
 		}
 	}
-	if code, said, errs := stockd(t, "gate", "check", "--bundle", out, "--log", filepath.Join(t.TempDir(), "scans.log"),
+	if code, stdout, errs := stockd(t, "gate", "check", "--bundle", out, "--log", filepath.Join(t.TempDir(), "scans.log"),
 		"--gate", "north", codes[0]); code != 0 {
-		t.Errorf("the bundle that was there cannot be used any more: %d %s %s", code, said, errs)
+		t.Errorf("the existing bundle is no longer usable: %d %s %s", code, stdout, errs)
 	}
 }
 
@@ -93,21 +93,21 @@ func TestGateUpload(t *testing.T) {
 		t.Fatal(err)
 	}
 	again := uuid.Nil
-	var told []string
-	at := gateAPI(t, func(where string, body []byte) (int, string) {
+	var uploaded []string
+	at := gateAPI(t, func(urlPath string, body []byte) (int, string) {
 		var sent struct {
 			Scans []struct {
 				Ticket, Gate string
 				At           time.Time
 			}
 		}
-		if err := json.Unmarshal(body, &sent); err != nil || where != "/v1/events/night/checkins" ||
+		if err := json.Unmarshal(body, &sent); err != nil || urlPath != "/v1/events/night/checkins" ||
 			len(sent.Scans) > uploadBatch {
-			t.Errorf("%s: %d scans, %v", where, len(sent.Scans), err)
+			t.Errorf("%s: %d scans, %v", urlPath, len(sent.Scans), err)
 		}
 		var results []map[string]string
 		for _, s := range sent.Scans {
-			told = append(told, s.Ticket+s.Gate+s.At.Format(time.RFC3339))
+			uploaded = append(uploaded, s.Ticket+s.Gate+s.At.Format(time.RFC3339))
 			one := map[string]string{"result": "ok", "ticket": s.Ticket, "text": "Written down."}
 			if s.Ticket == "tkt_"+again.String() {
 				one = map[string]string{"result": "again", "ticket": s.Ticket, "text": "Scanned before: at gate south."}
@@ -125,12 +125,12 @@ func TestGateUpload(t *testing.T) {
 		!strings.Contains(errs, fmt.Sprintf("told %d scans", scans)) {
 		t.Errorf("%d %s %s", code, out, errs)
 	}
-	if len(told) != scans {
-		t.Fatalf("uploaded %d of %d scans", len(told), scans)
+	if len(uploaded) != scans {
+		t.Fatalf("uploaded %d of %d scans", len(uploaded), scans)
 	}
 	for i, s := range log {
-		if want := "tkt_" + s.Ticket.String() + "north" + s.At.Format(time.RFC3339); told[i] != want {
-			t.Fatalf("scan %d was uploaded as %s, want %s", i, told[i], want)
+		if want := "tkt_" + s.Ticket.String() + "north" + s.At.Format(time.RFC3339); uploaded[i] != want {
+			t.Fatalf("scan %d was uploaded as %s, want %s", i, uploaded[i], want)
 		}
 	}
 	again = log[uploadBatch+3].Ticket // in the second batch
@@ -165,24 +165,24 @@ func TestGateServe(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	said, url, ok := strings.Cut(strings.TrimSpace(string(line[:n])), ": ")
-	if !ok || said != "gate north of Night" {
+	title, url, ok := strings.Cut(strings.TrimSpace(string(line[:n])), ": ")
+	if !ok || title != "gate north of Night" {
 		t.Fatalf("output: %q", line[:n])
 	}
 	for _, want := range []string{`"result":"ok"`, `"result":"again"`} {
-		answer, err := http.Post(url+"/check", "application/json", strings.NewReader(`{"code":"`+codes[0]+`"}`))
+		resp, err := http.Post(url+"/check", "application/json", strings.NewReader(`{"code":"`+codes[0]+`"}`))
 		if err != nil {
 			t.Fatal(err)
 		}
-		body, _ := io.ReadAll(answer.Body)
-		answer.Body.Close()
-		if answer.StatusCode != http.StatusOK || !strings.Contains(string(body), want) {
-			t.Errorf("%d %s, want %s", answer.StatusCode, body, want)
+		body, _ := io.ReadAll(resp.Body)
+		resp.Body.Close()
+		if resp.StatusCode != http.StatusOK || !strings.Contains(string(body), want) {
+			t.Errorf("%d %s, want %s", resp.StatusCode, body, want)
 		}
 	}
 	stop()
 	if code := <-ended; code != 0 {
-		t.Errorf("it ended with %d: %s", code, errs.String())
+		t.Errorf("exit code %d, want 0: %s", code, errs.String())
 	}
 	if scans, err := gate.ReadLog(log); err != nil || len(scans) != 2 || scans[0].Gate != "north" {
 		t.Errorf("%v %v", scans, err)
@@ -209,7 +209,7 @@ func TestGateCheckWarnings(t *testing.T) {
 	}
 	if code, out, errs := stockd(t, append(check, codes[1])...); code != 0 || !strings.Contains(out, "GREEN") ||
 		!strings.Contains(errs, "was torn") {
-		t.Errorf("the last scan was cut off: %d %s %s", code, out, errs)
+		t.Errorf("with a truncated last scan: %d %s %s", code, out, errs)
 	}
 	b, err := gate.Load(bundle)
 	if err != nil {
@@ -221,7 +221,7 @@ func TestGateCheckWarnings(t *testing.T) {
 	}
 	if code, out, errs := stockd(t, append(check, codes[0])...); code != 1 || !strings.Contains(out, "RED    early") ||
 		!strings.Contains(errs, "7h0m0s old") {
-		t.Errorf("an hour before the doors: %d %s %s", code, out, errs)
+		t.Errorf("an hour before the doors open: %d %s %s", code, out, errs)
 	}
 	if _, out, _ := stockd(t, append(check, "--rehearse", codes[0])...); !strings.Contains(out, "AMBER  again") {
 		t.Errorf("in a rehearsal: %s", out)

@@ -16,12 +16,12 @@ import (
 // freeTicket buys a seat of the event fest and returns the ticket's code.
 func (n *testNode) freeTicket(t *testing.T, seat string) (code string) {
 	t.Helper()
-	hold := n.must("POST", "/v1/events/fest/holds",
+	hold := n.mustCall("POST", "/v1/events/fest/holds",
 		`{"buyer":{"documents":["`+seat+`-1234"]},"items":[{"seat":"`+seat+`","type":"adult"}]}`)
-	path := "/v1/orders/" + n.must("POST", "/v1/holds/"+hold["id"].(string)+"/order", `{}`)["id"].(string)
-	n.must("POST", path+"/payments", `{"provider":"free"}`)
+	path := "/v1/orders/" + n.mustCall("POST", "/v1/holds/"+hold["id"].(string)+"/order", `{}`)["id"].(string)
+	n.mustCall("POST", path+"/payments", `{"provider":"free"}`)
 	wait(t, "the ticket is issued", func() bool {
-		for _, ticket := range n.must("GET", path+"/tickets", "")["tickets"].([]any) {
+		for _, ticket := range n.mustCall("GET", path+"/tickets", "")["tickets"].([]any) {
 			code = ticket.(map[string]any)["code"].(string)
 		}
 		return code != ""
@@ -34,8 +34,8 @@ func (n *testNode) freeTicket(t *testing.T, seat string) (code string) {
 func TestCodesFromBeforeFailover(t *testing.T) {
 	n := newTestNode(t)
 	n.start()
-	defer n.end()
-	n.onSaleAt("0", time.Now().Add(time.Hour).UTC().Format(time.RFC3339))
+	defer n.shutdown()
+	n.putOnSaleAt("0", time.Now().Add(time.Hour).UTC().Format(time.RFC3339))
 	stored, neighbour := n.freeTicket(t, "N-1-1"), n.freeTicket(t, "N-1-2")
 	ring, err := pass.LoadKeyring(n.file("secrets"))
 	if err != nil {
@@ -52,7 +52,7 @@ func TestCodesFromBeforeFailover(t *testing.T) {
 	lost := code.Sign(keys[0])
 
 	for _, c := range [][2]string{{lost, "revoked"}, {earlier, "ok"}, {stored, "again"}} {
-		results := n.must("POST", "/v1/events/fest/checkins", `{"gate":"north","code":"`+c[0]+`"}`)["results"].([]any)
+		results := n.mustCall("POST", "/v1/events/fest/checkins", `{"gate":"north","code":"`+c[0]+`"}`)["results"].([]any)
 		if v := results[0].(map[string]any); v["result"] != c[1] {
 			t.Errorf("online: %v, want %s", v, c[1])
 		}
@@ -70,14 +70,14 @@ func TestCodesFromBeforeFailover(t *testing.T) {
 		return append([]string{"gate", "check", "--gate", "g", "--bundle", n.file("bundle"), "--log", n.file("log")},
 			codes...)
 	}
-	wantResults := func(who, out, want string) {
+	wantResults := func(label, out, want string) {
 		t.Helper()
 		var results []string
 		for line := range strings.Lines(out) {
 			results = append(results, strings.Fields(line)[1])
 		}
 		if got := strings.Join(results, " "); got != want {
-			t.Errorf("%s: %s, want %s\n%s", who, got, want, out)
+			t.Errorf("%s: %s, want %s\n%s", label, got, want, out)
 		}
 	}
 	_, out, errs := stockd(t, check(lost, earlier, stored)...)

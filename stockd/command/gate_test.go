@@ -75,7 +75,7 @@ func TestGateCheck(t *testing.T) {
 	for name, c := range map[string]struct {
 		args []string
 		code int
-		says string
+		want string
 	}{
 		"no bundle": {[]string{"gate", "check", "--bundle", bundle + ".none", "--log", log, "--gate", "n", "x"}, 3,
 			"stockd gate fetch"},
@@ -88,7 +88,7 @@ func TestGateCheck(t *testing.T) {
 		"outside": {[]string{"gate", "serve", "--bundle", bundle, "--log", log, "--gate", "n", "--listen", "192.0.2.1:1"},
 			2, "use a loopback address"},
 	} {
-		if code, _, errs := stockd(t, c.args...); code != c.code || !strings.Contains(errs, c.says) {
+		if code, _, errs := stockd(t, c.args...); code != c.code || !strings.Contains(errs, c.want) {
 			t.Errorf("%s: %d %s", name, code, errs)
 		}
 	}
@@ -179,13 +179,13 @@ func TestGateLogSurvivesKill(t *testing.T) {
 	if err := child.Start(); err != nil {
 		t.Fatal(err)
 	}
-	answers := bufio.NewScanner(out)
+	results := bufio.NewScanner(out)
 	for i := range before {
 		if _, err := fmt.Fprintln(in, codes[i]); err != nil {
 			t.Fatal(err)
 		}
-		if !answers.Scan() || !strings.HasPrefix(answers.Text(), "GREEN") {
-			t.Fatalf("scan %d: %s", i, answers.Text())
+		if !results.Scan() || !strings.HasPrefix(results.Text(), "GREEN") {
+			t.Fatalf("scan %d: %s", i, results.Text())
 		}
 	}
 	if err := child.Process.Kill(); err != nil {
@@ -200,8 +200,8 @@ func TestGateLogSurvivesKill(t *testing.T) {
 	if err := seats.Read(log); err != nil || seats.Unknown(scans) != 0 {
 		t.Fatalf("%d scans have no seat, %v", seats.Unknown(scans), err)
 	}
-	if code, said, errs := stockd(t, "gate", "check", "--bundle", bundle, "--log", log, "--gate", "south", codes[before],
-		codes[0]); code != 1 || !strings.Contains(said, "GREEN") || !strings.Contains(said, "at gate north") {
-		t.Errorf("%d %s %s", code, said, errs)
+	if code, stdout, errs := stockd(t, "gate", "check", "--bundle", bundle, "--log", log, "--gate", "south", codes[before],
+		codes[0]); code != 1 || !strings.Contains(stdout, "GREEN") || !strings.Contains(stdout, "at gate north") {
+		t.Errorf("%d %s %s", code, stdout, errs)
 	}
 }

@@ -27,7 +27,7 @@ func TestStatusAndReconcileShowTheHalt(t *testing.T) {
 		t.Fatal(problem)
 	}
 	n.start()
-	defer n.end()
+	defer n.shutdown()
 	status := func(key string, flags ...string) string {
 		code, out, problem := stockd(t, append([]string{"status", "--url", "http://" + n.addr[0], "--api-key-file",
 			n.file(key)}, flags...)...)
@@ -53,10 +53,10 @@ func TestStatusAndReconcileShowTheHalt(t *testing.T) {
 	}
 	at := time.Date(2030, 1, 2, 3, 4, 5, 0, time.UTC)
 	if got := haltFor("api"); got != (admin.Halt{At: at, Reason: "flush 7 is missing", Remedy: ledger.HaltRemedy}) {
-		t.Errorf("the operator sees %+v", got)
+		t.Errorf("halt shown to the operator = %+v", got)
 	}
 	if got := haltFor("arts"); strings.Contains(got.Reason+got.Remedy, "flush") || got.Remedy == ledger.HaltRemedy {
-		t.Errorf("an organiser sees %+v", got)
+		t.Errorf("halt shown to an organiser = %+v, want no internal details", got)
 	}
 	if code, out, _ := stockd(t, "reconcile", "--config", n.config); code != 1 || !strings.Contains(out, "flush 7") {
 		t.Errorf("reconcile: exit code %d:\n%s", code, out)

@@ -26,8 +26,8 @@ import (
 	"ticketrush/test/freeport"
 )
 
-// inProcess is a complete node that runs in the test process, with its own Postgres.
-type inProcess struct {
+// inProcessNode is a complete node that runs in the test process, with its own Postgres.
+type inProcessNode struct {
 	t    *testing.T
 	api  string
 	peer string
@@ -36,7 +36,7 @@ type inProcess struct {
 
 const leakKey = "leak-key"
 
-func startInProcess(t *testing.T) *inProcess {
+func startInProcess(t *testing.T) *inProcessNode {
 	t.Helper()
 	dsn := ledgertest.StartServer(t).DSN("postgres")
 	db, err := ledger.Open(t.Context(), dsn, ledger.Options{})
@@ -70,7 +70,7 @@ func startInProcess(t *testing.T) *inProcess {
 			t.Error(err)
 		}
 	})
-	p := &inProcess{t: t, api: addr[0], peer: addr[1],
+	p := &inProcessNode{t: t, api: addr[0], peer: addr[1],
 		http: &http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: 100}}}
 	wait(t, "the node is ready", func() bool { return p.status("GET", "/readyz", "") == http.StatusOK })
 	return p
@@ -87,7 +87,7 @@ func wait(t *testing.T, what string, ok func() bool) {
 	testkit.Poller{Interval: 20 * time.Millisecond, Details: stacks}.Until(t, what, ok)
 }
 
-func (p *inProcess) ask(ctx context.Context, method, path, body string) (*http.Response, error) {
+func (p *inProcessNode) send(ctx context.Context, method, path, body string) (*http.Response, error) {
 	r, err := http.NewRequestWithContext(ctx, method, "http://"+p.api+path, strings.NewReader(body))
 	if err != nil {
 		p.t.Fatal(err)
@@ -99,8 +99,8 @@ func (p *inProcess) ask(ctx context.Context, method, path, body string) (*http.R
 }
 
 // status sends a request and returns its status code, or 0 if there was no response.
-func (p *inProcess) status(method, path, body string) int {
-	a, err := p.ask(p.t.Context(), method, path, body)
+func (p *inProcessNode) status(method, path, body string) int {
+	a, err := p.send(p.t.Context(), method, path, body)
 	if err != nil {
 		return 0
 	}
@@ -110,7 +110,7 @@ func (p *inProcess) status(method, path, body string) int {
 }
 
 // putOnSale creates an event with 400 seats.
-func (p *inProcess) putOnSale() {
+func (p *inProcessNode) putOnSale() {
 	p.t.Helper()
 	var csv strings.Builder
 	csv.WriteString("section,row,seat,category,x,y,flags\n")
@@ -137,11 +137,11 @@ func (p *inProcess) putOnSale() {
 	if status := p.status("POST", "/v1/events", event); status != http.StatusCreated {
 		p.t.Fatalf("event: %d; chart: %s", status, text)
 	}
-	wait(p.t, "the first hold", func() bool { return p.hold(p.t.Context()) == http.StatusCreated })
+	wait(p.t, "the first hold succeeds", func() bool { return p.hold(p.t.Context()) == http.StatusCreated })
 }
 
-func (p *inProcess) hold(ctx context.Context) int {
-	a, err := p.ask(ctx, "POST", "/v1/events/night/holds", `{"best_available":{"quantity":1},"ttl_s":5}`)
+func (p *inProcessNode) hold(ctx context.Context) int {
+	a, err := p.send(ctx, "POST", "/v1/events/night/holds", `{"best_available":{"quantity":1},"ttl_s":5}`)
 	if err != nil {
 		return 0
 	}
@@ -150,9 +150,9 @@ func (p *inProcess) hold(ctx context.Context) int {
 	return a.StatusCode
 }
 
-// leave opens a connection, sends text and disconnects: after the first response bytes if waits is set, otherwise
-// immediately.
-func (p *inProcess) leave(addr, text string, waits bool) {
+// sendAndDisconnect opens a connection, sends text and disconnects: after the first response bytes if waits is set,
+// otherwise immediately.
+func (p *inProcessNode) sendAndDisconnect(addr, text string, waits bool) {
 	c, err := net.Dial("tcp", addr)
 	if err != nil {
 		p.t.Error(err)
@@ -184,11 +184,13 @@ func TestOverloadLeaksNoGoroutines(t *testing.T) {
 					defer cancel()
 					p.hold(ctx)
 				case 3:
-					p.leave(p.api, "GET /v1/events/night/availability/stream HTTP/1.1\r\nHost: x\r\n\r\n", true)
+					p.sendAndDisconnect(p.api, "GET /v1/events/night/availability/stream HTTP/1.1\r\nHost: x\r\n\r\n", true)
 				case 4:
-					p.leave(p.peer, "GET /internal/v1/routes?since=x.1&wait_ms=20000 HTTP/1.1\r\nHost: x\r\n\r\n", i%12 == 4)
+					p.sendAndDisconnect(p.peer, "GET /internal/v1/routes?since=x.1&wait_ms=20000 HTTP/1.1\r\nHost: x\r\n\r\n",
+						i%12 == 4)
 				case 5:
-					p.leave(p.api, "POST /v1/events/night/holds HTTP/1.1\r\nHost: x\r\nContent-Length: 100\r\n\r\n{", false)
+					p.sendAndDisconnect(p.api, "POST /v1/events/night/holds HTTP/1.1\r\nHost: x\r\nContent-Length: 100\r\n\r\n{",
+						false)
 				}
 			})
 		}
@@ -196,15 +198,15 @@ func TestOverloadLeaksNoGoroutines(t *testing.T) {
 		p.http.CloseIdleConnections()
 	}
 	p.http.CloseIdleConnections()
-	before, looks := runtime.NumGoroutine(), 0
+	before, samples := runtime.NumGoroutine(), 0
 	wait(t, "a baseline from fifty samples", func() bool { // the minimum excludes short-lived background goroutines
-		before, looks = min(before, runtime.NumGoroutine()), looks+1
-		return looks > 50
+		before, samples = min(before, runtime.NumGoroutine()), samples+1
+		return samples > 50
 	})
 	flood(600)
-	wait(t, fmt.Sprintf("as many goroutines as before, %d", before),
+	wait(t, fmt.Sprintf("the goroutine count is back at %d", before),
 		func() bool { return runtime.NumGoroutine() <= before+2 })
 	if p.hold(t.Context()) == 0 {
-		t.Error("the node does not answer any more")
+		t.Error("the node no longer responds")
 	}
 }

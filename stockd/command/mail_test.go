@@ -51,7 +51,7 @@ func TestMailSettings(t *testing.T) {
 	expectExit(t, 0, "has accepted", send...)
 	if m := box.Mails(""); len(m) != 1 || m[0].Header.Get("Reply-To") != "<help@example.org>" ||
 		!strings.Contains(m[0].Text, "https://shop.example/o/?lang=fr#") {
-		t.Errorf("%d mails, or not the one that was sent", len(m))
+		t.Errorf("got %d mails, want 1 with the configured Reply-To and shop URL", len(m))
 	}
 }
 

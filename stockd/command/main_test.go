@@ -67,7 +67,7 @@ func TestErrorsNameCauseAndRemedy(t *testing.T) {
 	tests := map[string]struct {
 		args []string
 		code int
-		says []string
+		want []string
 	}{
 		"unknown command": {[]string{"sell"}, 2, []string{"sell", "stockd --help"}},
 		"unknown flag":    {[]string{"rush", "--fanz", "3"}, 2, []string{"--fanz"}},
@@ -80,16 +80,16 @@ func TestErrorsNameCauseAndRemedy(t *testing.T) {
 		"wrong type": {[]string{"serve", "--config", nodeConfig(t, "lanes = \"two\"\n")}, 2, []string{"lanes"}},
 		"bad duration": {[]string{"serve", "--config", nodeConfig(t, "session_ttl = \"soon\"\n")},
 			2, []string{"session_ttl"}},
-		"everything wrong": {[]string{"serve", "--config", write(t, "wrong.toml",
+		"many invalid settings": {[]string{"serve", "--config", write(t, "wrong.toml",
 			"api_addr = \"here\"\ninternal_addr = \"0.0.0.0:7301\"\ngossip_addr = \"0.0.0.0:7201\"\nlanes = 99\nlog_level = "+
 				"\"loud\"\ntrusted_proxies = [\"me\"]\n")}, 2,
 			[]string{"STOCKD_API_ADDR", "internal_key_file", "gossip_key_file", "lanes", "log_level", "trusted_proxies",
 				"postgres (STOCKD_POSTGRES)", "secrets_file", "stockd keys new", "internal_advertise"}},
 		"missing key file": {[]string{"serve", "--config", nodeConfig(t, "room_keys_file = \"/nowhere/room.keys\"\n")}, 3,
 			[]string{"/nowhere/room.keys", "stockd keys", "STOCKD_ROOM_KEYS_FILE"}},
-		"old editor": {[]string{"event", "create", write(t, "event.json", "{\n\"name\": \"Fr\xfchling\"}"),
+		"event not UTF-8": {[]string{"event", "create", write(t, "event.json", "{\n\"name\": \"Fr\xfchling\"}"),
 			"--api-key-file", write(t, "key", "trk_x\n")}, 2, []string{"event.json: line 2", "save the file as UTF-8"}},
-		"issuer, old editor": {[]string{"invoice", "issuer", "house", "--file", write(t, "issuer", "M\xfcller GmbH")}, 2,
+		"issuer not UTF-8": {[]string{"invoice", "issuer", "house", "--file", write(t, "issuer", "M\xfcller GmbH")}, 2,
 			[]string{"issuer: line 1", "save the file as UTF-8"}},
 		"broken key file": {[]string{"serve", "--config",
 			nodeConfig(t, "room_keys_file = \""+write(t, "room.keys", "current 1 short\n")+"\"\n")}, 2,
@@ -97,7 +97,7 @@ func TestErrorsNameCauseAndRemedy(t *testing.T) {
 		"short internal key": {[]string{"serve", "--check", "--config",
 			nodeConfig(t, "internal_key_file = \""+write(t, "internal.key", "x")+"\"\n")}, 2,
 			[]string{"the internal key has 1 characters"}},
-		"private acc. key": {[]string{"serve", "--config", nodeConfig(t,
+		"private account key": {[]string{"serve", "--config", nodeConfig(t,
 			"account_keys_file = \""+write(t, "account.jwks",
 				`{"keys":[{"kty":"OKP","crv":"Ed25519","d":"AAAA","x":"AAAA"}]}`)+"\"\n")}, 2,
 			[]string{"account_keys_file", "private key", "public key"}},
@@ -109,49 +109,50 @@ func TestErrorsNameCauseAndRemedy(t *testing.T) {
 			[]string{"postgres", "start Postgres", "STOCKD_POSTGRES"}},
 		"no font": {[]string{"serve", "--check", "--config", nodeConfig(t, `fonts = ["/none.ttf"]`)}, 3,
 			[]string{"/none.ttf", "STOCKD_FONTS"}},
-		"no Postgres, check": {[]string{"serve", "--check", "--config", nodeConfig(t, "")}, 3, []string{"start Postgres"}},
-		"migrate nothing":    {[]string{"migrate"}, 2, []string{"STOCKD_POSTGRES"}},
-		"reconcile nowhere":  {[]string{"reconcile", "--config", nodeConfig(t, "")}, 3, []string{"start Postgres"}},
+		"no Postgres, check": {[]string{"serve", "--check", "--config", nodeConfig(t, "")}, 3,
+			[]string{"start Postgres"}},
+		"migrate, no DSN":        {[]string{"migrate"}, 2, []string{"STOCKD_POSTGRES"}},
+		"reconcile, no Postgres": {[]string{"reconcile", "--config", nodeConfig(t, "")}, 3, []string{"start Postgres"}},
 		"tickets, no file": {[]string{"reconcile", "--tickets", "/nowhere/codes", "--config", nodeConfig(t, "")}, 2,
 			[]string{"--tickets", "/nowhere/codes"}},
-		"tickets, no key": {[]string{"reconcile", "--tickets", write(t, "codes", "x\n")}, 2, []string{"STOCKD_POSTGRES"}},
-		"restored, why":   {[]string{"restored", "--config", nodeConfig(t, "")}, 2, []string{"--why"}},
-		"restored nowhere": {[]string{"restored", "--why", "a test", "--config", nodeConfig(t, "")}, 3,
+		"tickets, no key":    {[]string{"reconcile", "--tickets", write(t, "codes", "x\n")}, 2, []string{"STOCKD_POSTGRES"}},
+		"restored, no --why": {[]string{"restored", "--config", nodeConfig(t, "")}, 2, []string{"--why"}},
+		"restored, no Postgres": {[]string{"restored", "--why", "a test", "--config", nodeConfig(t, "")}, 3,
 			[]string{"start Postgres"}},
-		"kept for ever": {[]string{"serve", "--config", nodeConfig(t, "keep_names = \"40000d\"\n")}, 2,
+		"retention too long": {[]string{"serve", "--config", nodeConfig(t, "keep_names = \"40000d\"\n")}, 2,
 			[]string{":7: ", "keep_names", "40000d is not within 1h to 3650d"}},
-		"kept for no time": {[]string{"serve", "--config", nodeConfig(t, "keep_webhooks = \"0d\"\n")}, 2,
+		"retention zero": {[]string{"serve", "--config", nodeConfig(t, "keep_webhooks = \"0d\"\n")}, 2,
 			[]string{":7: ", "keep_webhooks", "0d is not within 1h to 3650d"}},
-		"kept for what": {[]string{"serve", "--config", nodeConfig(t, "keep_client_ip = \"a month\"\n")}, 2,
+		"retention unparsable": {[]string{"serve", "--config", nodeConfig(t, "keep_client_ip = \"a month\"\n")}, 2,
 			[]string{":7: ", "keep_client_ip", "a month"}},
-		"kept for bare 30": {[]string{"serve", "--config", nodeConfig(t, "keep_messages = 30\n")}, 2,
+		"retention without unit": {[]string{"serve", "--config", nodeConfig(t, "keep_messages = 30\n")}, 2,
 			[]string{":7: ", "keep_messages"}},
-		"kept, no days": {[]string{"serve", "--config", nodeConfig(t, "keep_messages = \"1.5d\"\n")}, 2,
+		"retention fractional": {[]string{"serve", "--config", nodeConfig(t, "keep_messages = \"1.5d\"\n")}, 2,
 			[]string{":7: ", "keep_messages", "\"1.5d\" is not a whole number of days, such as 30d"}},
 		"invoices too often": {[]string{"serve", "--config", nodeConfig(t, "invoice_every = \"5s\"\n")}, 2,
 			[]string{"invoice_every (STOCKD_INVOICE_EVERY)", "5s is not within 1m0s to 168h0m0s"}},
-		"erase nobody": {[]string{"erase"}, 2, []string{"--order", "--buyer", "--ticket", "--account"}},
-		"erase two at once": {[]string{"erase", "--ticket", "tkt_01890a5d-ac96-7774-bcce-b302099a8057", "--buyer",
+		"erase, no target": {[]string{"erase"}, 2, []string{"--order", "--buyer", "--ticket", "--account"}},
+		"erase, two targets": {[]string{"erase", "--ticket", "tkt_01890a5d-ac96-7774-bcce-b302099a8057", "--buyer",
 			"a@example.org"}, 2, []string{"specify exactly", "one of"}},
-		"erase which ticket": {[]string{"erase", "--ticket", "42", "--config", nodeConfig(t, "")}, 2,
+		"erase, bad ticket ID": {[]string{"erase", "--ticket", "42", "--config", nodeConfig(t, "")}, 2,
 			[]string{"--ticket", "\"42\"", "tkt_"}},
-		"erase, no key, acc": {[]string{"erase", "--account", "u_812", "--config",
+		"erase account, no key": {[]string{"erase", "--account", "u_812", "--config",
 			write(t, "keyless.toml", "postgres = \"host=/nowhere sslmode=disable\"\n")}, 2,
 			[]string{"--account", "secrets_file"}},
-		"erase what": {[]string{"erase", "--order", "42", "--config", nodeConfig(t, "")}, 2,
+		"erase, bad order ID": {[]string{"erase", "--order", "42", "--config", nodeConfig(t, "")}, 2,
 			[]string{"--order", "42", "ord_"}},
-		"erase, no key": {[]string{"erase", "--buyer", "ada@example.org", "--config",
+		"erase buyer, no key": {[]string{"erase", "--buyer", "ada@example.org", "--config",
 			write(t, "keyless.toml", "postgres = \"host=/nowhere sslmode=disable\"\n")}, 2, []string{"--buyer", "secrets_file"}},
-		"erase nowhere": {[]string{"erase", "--order", "01890a5d-ac96-8774-bcce-b302099a8057", "--config",
+		"erase, no Postgres": {[]string{"erase", "--order", "01890a5d-ac96-8774-bcce-b302099a8057", "--config",
 			nodeConfig(t, "")}, 3, []string{"start Postgres"}},
-		"migrate nowhere": {[]string{"migrate", "--dry-run", "--config", nodeConfig(t, "")}, 3,
+		"migrate, no Postgres": {[]string{"migrate", "--dry-run", "--config", nodeConfig(t, "")}, 3,
 			[]string{"start Postgres"}},
 		"no API key": {[]string{"event", "show", "demo"}, 2, []string{"STOCKD_API_KEY", "stockd apikey create"}},
-		"nobody listens": {[]string{"event", "show", "demo", "--url", "http://127.0.0.1:1", "--api-key-file",
+		"connection refused": {[]string{"event", "show", "demo", "--url", "http://127.0.0.1:1", "--api-key-file",
 			write(t, "key", "trk_x\n")}, 3, []string{"127.0.0.1:1", "--url"}},
 		"event not JSON": {[]string{"event", "create", write(t, "event.json", "{"), "--api-key-file",
 			write(t, "key", "trk_x\n")}, 2, []string{"event.json", "JSON"}},
-		"rush nowhere": {[]string{"rush", "--url", "http://127.0.0.1:1"}, 3, []string{"127.0.0.1:1", "--url"}},
+		"rush, no server": {[]string{"rush", "--url", "http://127.0.0.1:1"}, 3, []string{"127.0.0.1:1", "--url"}},
 		"rush misconfigured": {[]string{"rush", "--fans", "0", "--late", "7", "--url", "here"}, 2,
 			[]string{"--url", "--late"}},
 		"bad parties": {[]string{"rush", "--parties", "some"}, 2, []string{"--parties"}},
@@ -168,13 +169,13 @@ func TestErrorsNameCauseAndRemedy(t *testing.T) {
 			if code != c.code {
 				t.Errorf("exit code %d, want %d", code, c.code)
 			}
-			for _, want := range c.says {
+			for _, want := range c.want {
 				if !strings.Contains(errs, want) {
 					t.Errorf("the error lacks %q:\n%s", want, errs)
 				}
 			}
 			if strings.Contains(errs, "goroutine ") {
-				t.Errorf("it panics:\n%s", errs)
+				t.Errorf("the command panicked:\n%s", errs)
 			}
 		})
 	}
@@ -276,6 +277,6 @@ func TestPlainCommands(t *testing.T) {
 		}
 	}
 	if _, out, _ := stockd(t, "openapi"); !strings.HasPrefix(out, "openapi: 3.1.0") {
-		t.Error("openapi is not the contract")
+		t.Error("openapi did not print an OpenAPI 3.1.0 document")
 	}
 }

@@ -13,7 +13,7 @@ import (
 	"ticketrush/test/freeport"
 )
 
-// manual executes the code blocks of docs/operate/install.md in a temporary directory.
+// manual executes the code blocks of a manual page in a temporary directory.
 type manual struct {
 	t       *testing.T
 	text    string
@@ -31,7 +31,7 @@ func (m *manual) block(words string) string {
 			}
 		}
 	}
-	m.t.Fatalf("docs/operate/install.md has no block of code with %q", words)
+	m.t.Fatalf("the manual page has no code block that contains %q", words)
 	return ""
 }
 
@@ -90,11 +90,11 @@ func TestManual(t *testing.T) {
 	sale := m.block("bin/stockd event import")
 	first, rest, _ := strings.Cut(sale, "bin/stockd event create")
 	chart, _, _ := strings.Cut(m.shell(first), " ")
-	said := m.shell(strings.Split(first, "\n")[0] + "\nbin/stockd event create" + strings.Replace(rest, "cht_…", chart, 1))
-	if !strings.Contains(said, "spring-tour is on_sale") {
-		t.Errorf("output:\n%s", said)
+	out := m.shell(strings.Split(first, "\n")[0] + "\nbin/stockd event create" + strings.Replace(rest, "cht_…", chart, 1))
+	if !strings.Contains(out, "spring-tour is on_sale") {
+		t.Errorf("output:\n%s", out)
 	}
-	n.end()
+	n.shutdown()
 }
 
 func mustAbs(t *testing.T, path string) string {

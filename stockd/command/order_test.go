@@ -9,11 +9,11 @@ import (
 func TestSupportCommands(t *testing.T) {
 	n := newTestNode(t)
 	n.start()
-	n.onSale("0")
-	held := n.must("POST", "/v1/events/fest/holds", `{"buyer":{"documents":["X-1234"]},"items":[{"seat":"N-1-1"}]}`)
-	number := n.must("POST", "/v1/holds/"+held["id"].(string)+"/order",
+	n.putOnSale("0")
+	held := n.mustCall("POST", "/v1/events/fest/holds", `{"buyer":{"documents":["X-1234"]},"items":[{"seat":"N-1-1"}]}`)
+	number := n.mustCall("POST", "/v1/holds/"+held["id"].(string)+"/order",
 		`{"buyer":{"name":"Ada\u001b\nLovelace","email":"ada@example.org"}}`)["number"].(string)
-	n.secrets("withdraw", "1")
+	n.changeSecrets("withdraw", "1")
 	t.Setenv("STOCKD_URL", "http://"+n.addr[0])
 	key := " --api-key-file " + n.file("api")
 	for _, step := range []struct {
@@ -34,7 +34,7 @@ func TestSupportCommands(t *testing.T) {
 			t.Errorf("%+v exits with %d:\n%s%s", step, code, out, errs)
 		}
 	}
-	if n.end(); strings.Contains(n.errs.String(), "ovelace") {
+	if n.shutdown(); strings.Contains(n.errs.String(), "ovelace") {
 		t.Errorf("the log names the buyer:\n%s", n.errs.String())
 	}
 }

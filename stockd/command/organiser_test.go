@@ -14,7 +14,7 @@ import (
 
 // TestOrganiser checks the validation and output of revenue recognition and payouts.
 func TestOrganiser(t *testing.T) {
-	financeLedger(t)
+	useEmptyLedger(t)
 	expectOutput(t, failure.Failed, []string{"organiser", "recognise", "gala"}, `event "gala"`, "not")
 	for args, want := range map[[3]string]string{
 		{"jazz-club", "1,234", "EUR"}: "thousands or with decimals: write thousands without a mark, 1234",

@@ -11,7 +11,7 @@ import (
 	"ticketrush/stockd/web/admin"
 )
 
-// TestOutboxCommands lists and retries abandoned calls, and checks that usage errors include a remedy.
+// TestOutboxCommands lists and retries dead outbox jobs, and checks that usage errors include a remedy.
 func TestOutboxCommands(t *testing.T) {
 	t.Parallel()
 	dsn := ledgertest.StartServer(t).DSN("postgres")
@@ -24,7 +24,7 @@ func TestOutboxCommands(t *testing.T) {
 		}
 		return out + errs
 	}
-	says := func(text string, wants ...string) {
+	wantOutput := func(text string, wants ...string) {
 		t.Helper()
 		for _, want := range wants {
 			if !strings.Contains(text, want) {
@@ -32,32 +32,33 @@ func TestOutboxCommands(t *testing.T) {
 			}
 		}
 	}
-	says(outbox(0, "list"), "nothing waits")
-	insert(t, dsn)
-	says(outbox(0, "list"), "refund", "stripe cs_1, 10.64 EUR", "no such key", "given up", "void", "again at", "ord_7")
+	wantOutput(outbox(0, "list"), "nothing waits")
+	insertOutboxJobs(t, dsn)
+	wantOutput(outbox(0, "list"), "refund", "stripe cs_1, 10.64 EUR", "no such key", "given up", "void", "again at",
+		"ord_7")
 	dead := outbox(0, "list", "--dead")
-	says(dead, "refund", "unsell")
+	wantOutput(dead, "refund", "unsell")
 	if strings.Contains(dead, "void") {
-		t.Errorf("a call that waits is among those that were given up:\n%s", dead)
+		t.Errorf("list --dead includes a pending job:\n%s", dead)
 	}
 	var calls []admin.Call
 	if err := json.Unmarshal([]byte(outbox(0, "list", "--json")), &calls); err != nil || len(calls) != 3 ||
 		calls[0].DeadAt == nil || calls[2].DeadAt != nil {
 		t.Errorf("as JSON: %+v, %v", calls, err)
 	}
-	says(outbox(2, "retry"), "--all", "stockd outbox list --dead")
-	says(outbox(2, "retry", "1", "--all"), "specify either")
-	says(outbox(2, "retry", "first"), `"first" is not a call ID`)
-	says(outbox(2, "retry", "0"), `"0" is not a call ID`)
-	says(outbox(2, "retry", "99"), "call 99 is already done or does not exist", "stockd outbox list")
-	says(outbox(0, "retry", "1"), "1 calls are due now")
-	says(outbox(0, "retry", "--all"), "1 calls are due now")
-	says(outbox(0, "retry", "--all"), "0 calls are due now")
-	says(outbox(0, "list", "--dead"), "nothing waits")
+	wantOutput(outbox(2, "retry"), "--all", "stockd outbox list --dead")
+	wantOutput(outbox(2, "retry", "1", "--all"), "specify either")
+	wantOutput(outbox(2, "retry", "first"), `"first" is not a call ID`)
+	wantOutput(outbox(2, "retry", "0"), `"0" is not a call ID`)
+	wantOutput(outbox(2, "retry", "99"), "call 99 is already done or does not exist", "stockd outbox list")
+	wantOutput(outbox(0, "retry", "1"), "1 calls are due now")
+	wantOutput(outbox(0, "retry", "--all"), "1 calls are due now")
+	wantOutput(outbox(0, "retry", "--all"), "0 calls are due now")
+	wantOutput(outbox(0, "list", "--dead"), "nothing waits")
 }
 
-// insert adds four outbox calls: two abandoned, one pending and one done.
-func insert(t *testing.T, dsn string) {
+// insertOutboxJobs adds four outbox jobs: two dead, one pending and one done.
+func insertOutboxJobs(t *testing.T, dsn string) {
 	t.Helper()
 	db, err := sql.Open("postgres", dsn)
 	if err != nil {

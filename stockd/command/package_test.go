@@ -38,11 +38,11 @@ func TestDemoIgnoresUnrelatedCaddyfile(t *testing.T) {
 	foreign, own := write(t, "Caddyfile", "example.org\n"), write(t, "Caddyfile", ":{$HTTP_PORT:8080}\n")
 	for _, c := range []struct{ named, want string }{{"", own}, {"other", "other"}} {
 		if got := findCaddyfile(c.named, "/nowhere/Caddyfile", foreign, own); got != c.want {
-			t.Errorf("named %q: it takes %q, want %q", c.named, got, c.want)
+			t.Errorf("findCaddyfile(%q) = %q, want %q", c.named, got, c.want)
 		}
 	}
 	if got := findCaddyfile("", foreign); got != "" {
-		t.Errorf("it takes %s in place of the one that is in the program", got)
+		t.Errorf("findCaddyfile = %s, want the embedded Caddyfile", got)
 	}
 }
 

@@ -10,7 +10,7 @@ import (
 )
 
 func TestUnpaidRefundIsListedAndRecordedAsPaid(t *testing.T) {
-	financeLedger(t)
+	useEmptyLedger(t)
 	db, err := ledger.Open(t.Context(), os.Getenv("STOCKD_POSTGRES"), ledger.Options{})
 	if err != nil {
 		t.Fatal(err)

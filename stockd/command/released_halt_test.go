@@ -54,10 +54,10 @@ func (n *testNode) startReleased(t *testing.T) (stop func()) {
 	return stop
 }
 
-// The last release knows neither the halt nor the quarantine, so only the SQL functions restrain it.
+// The last release has no code for the halt or the quarantine, so only the SQL functions enforce them.
 func TestReleasedNodeObeysHaltAndQuarantine(t *testing.T) {
 	ctx, n := t.Context(), newTestNode(t)
-	n.settings("sandbox = true\n")
+	n.addSettings("sandbox = true\n")
 	db, err := ledger.Open(ctx, n.dsn, ledger.Options{})
 	check(t, err)
 	defer db.Close()
@@ -152,7 +152,7 @@ func TestReleasedNodeObeysHaltAndQuarantine(t *testing.T) {
 	wantRetryable(err, "ledger-unavailable")
 	wantSold(1)
 
-	// Another node knew seats 3 and 7 as sold. The released node cannot report, so it has to be stopped.
+	// Another node recorded seats 3 and 7 as sold. The released node cannot send a loss report, so it must be stopped.
 	_, err = db.SQL().ExecContext(ctx, `INSERT INTO ledger.loss_evidence(event_uid, seat, order_id, attempt, state, type,
 		hold, generation, node) SELECT e.uid, s.seat, gen_random_uuid(), 1, 3, 0, gen_random_uuid(), 1, 'n2'
 		FROM ledger.seats s JOIN ledger.events e ON e.id = s.event WHERE s.label IN ('N-1-3', 'N-1-7')`)
@@ -183,10 +183,10 @@ func TestReleasedNodeObeysHaltAndQuarantine(t *testing.T) {
 	buy(order(7))
 	wantSold(3)
 
-	// Only a current node applies the payment event from the halt.
+	// Only a current node applies the payment event that was deferred during the halt.
 	stop()
 	n.start()
-	defer n.end()
+	defer n.shutdown()
 	awaitTicket(paying)
 	wantSold(4)
 	operate(failure.Done, "reconcile")

@@ -17,8 +17,8 @@ import (
 	"ticketrush/stockd/serve"
 )
 
-// TestReconcileTicketsAndRestored checks that reconcile --tickets reports each invalid line and still checks the valid
-// codes.
+// TestReconcileTicketsAndRestored checks that reconcile --tickets reports each unknown or invalid code by line, and
+// that the ledger reconciles after `stockd restored`.
 func TestReconcileTicketsAndRestored(t *testing.T) {
 	server := ledgertest.StartServer(t)
 	keys := filepath.Join(t.TempDir(), "secrets.keys")
@@ -62,6 +62,6 @@ func TestReconcileTicketsAndRestored(t *testing.T) {
 		t.Errorf("%d\n%s%s", exit, out, errs)
 	}
 	if exit, out, errs := stockd(t, "reconcile"); exit != failure.Done {
-		t.Errorf("after it: %d\n%s%s", exit, out, errs)
+		t.Errorf("reconcile after restored: %d\n%s%s", exit, out, errs)
 	}
 }

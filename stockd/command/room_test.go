@@ -31,5 +31,5 @@ func TestRoomCommands(t *testing.T) {
 			t.Errorf("%+v exits with %d:\n%s%s", step, code, out, errs)
 		}
 	}
-	n.end()
+	n.shutdown()
 }

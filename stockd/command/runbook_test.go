@@ -38,7 +38,7 @@ type recoverySite struct {
 	*manual
 	postgres *pgtest.Server
 	nodes    []*testNode
-	bank     *fake.Stripe
+	stripe   *fake.Stripe
 	api      *shop.Client
 }
 
@@ -56,7 +56,7 @@ func newRecoverySite(t *testing.T) *recoverySite {
 	check(t, err)
 	_, runbook, _ := strings.Cut(string(text), "\n## Recover from a halt\n")
 	runbook, _, _ = strings.Cut(runbook, "\n## ")
-	s := &recoverySite{manual: &manual{t: t, text: runbook, dir: t.TempDir()}, bank: &fake.Stripe{}}
+	s := &recoverySite{manual: &manual{t: t, text: runbook, dir: t.TempDir()}, stripe: &fake.Stripe{}}
 	testkit.NeedPostgres(t)
 	s.postgres, err = pgtest.Start(ctx)
 	check(t, err)
@@ -65,7 +65,7 @@ func newRecoverySite(t *testing.T) *recoverySite {
 	_, err = ledger.Migrate(ctx, owner)
 	check(t, err)
 	check(t, s.postgres.Exec(ctx, "postgres", "CREATE ROLE stockd_node LOGIN IN ROLE ledger_stockd, ledger_checkout"))
-	bank := httptest.NewServer(s.bank)
+	bank := httptest.NewServer(s.stripe)
 	t.Cleanup(bank.Close)
 	program, err := os.Executable()
 	check(t, err)
@@ -170,7 +170,7 @@ func (s *recoverySite) startPayment(p *purchase) *purchase {
 
 func (s *recoverySite) pay(p *purchase) *purchase {
 	s.t.Helper()
-	p.intent = s.bank.Pay(p.session)
+	p.intent = s.stripe.Pay(p.session)
 	s.webhook("payment_intent.amount_capturable_updated", p)
 	p.tickets = s.awaitTickets(p)
 	return p
@@ -192,7 +192,7 @@ func (s *recoverySite) awaitTickets(p *purchase) []shop.Ticket {
 
 func (s *recoverySite) webhook(kind string, p *purchase) {
 	s.t.Helper()
-	body, signature := s.bank.Event(kind, s.bank.Get(p.intent), time.Now())
+	body, signature := s.stripe.Event(kind, s.stripe.Get(p.intent), time.Now())
 	_, _, err := s.api.Do(s.t.Context(), shop.Call{Method: http.MethodPost, Path: "/v1/webhooks/stripe", Body: body,
 		Header: map[string]string{"Stripe-Signature": signature}})
 	check(s.t, err)
@@ -258,7 +258,7 @@ func TestRecoveryRunbook(t *testing.T) {
 	check(t, s.postgres.Await(ctx, "SELECT EXISTS (SELECT 1 FROM ledger.outbox WHERE topic = 'orphan' AND due_at > "+
 		"now() + interval '5 minutes') OR NOT EXISTS (SELECT 1 FROM ledger.outbox WHERE done_at IS NULL)"))
 	s.wantOutput(s.run("stockd recovery list"), "adopt --payment "+ticketOnly.intent)
-	s.bank.Set(ticketOnly.intent, fake.Object{"refunded": int64(300)})
+	s.stripe.Set(ticketOnly.intent, fake.Object{"refunded": int64(300)})
 	s.wantOutput(s.run("stockd recovery adopt --payment "+ticketOnly.intent), "adopted: spring-tour", ticketOnly.order.ID,
 		"warning: the provider has refunded 3.00 EUR")
 
@@ -288,13 +288,13 @@ func TestRecoveryRunbook(t *testing.T) {
 	s.wantOutput(s.run("! stockd recovery release N-1-4"), "nothing was released", "--sold")
 	s.wantOutput(s.run("stockd recovery release --sold N-1-4"), "released 1 seats", "1 of them were sold")
 	s.awaitFree(1)
-	if s.buy(seat(4)); s.checkIn(missing.tickets[0]) == "ok" || s.bank.Count("refund") > 0 {
-		t.Errorf("the released seat's ticket is valid, or there were refunds (%d)", s.bank.Count("refund"))
+	if s.buy(seat(4)); s.checkIn(missing.tickets[0]) == "ok" || s.stripe.Count("refund") > 0 {
+		t.Errorf("the released seat's ticket is valid, or there were refunds (%d)", s.stripe.Count("refund"))
 	}
 	s.wantOutput(s.run("! stockd recovery adopt "+missing.tickets[0].Code), "seat N-1-4 of spring-tour is sold to order")
 	s.wantOutput(s.run("stockd recovery list --json; stockd reconcile"), `"seats": []`, "everything adds up")
 	s.step("stockd restored --lost", "reported: n1, n2", "quarantined seats: 0") // without a halt
 	for _, n := range s.nodes {
-		n.end()
+		n.shutdown()
 	}
 }

@@ -53,8 +53,8 @@ func TestServeRejectsForeignSecrets(t *testing.T) {
 	runOnce := func(flags ...string) {
 		t.Helper()
 		n.start(flags...)
-		n.must("GET", "/healthz", "")
-		n.end()
+		n.mustCall("GET", "/healthz", "")
+		n.shutdown()
 	}
 	check("of a new ledger")
 	runOnce()
@@ -96,7 +96,7 @@ func TestServeRejectsForeignSecrets(t *testing.T) {
 func TestServeRejectsNameOfRunningNode(t *testing.T) {
 	n := newTestNode(t)
 	n.start()
-	defer n.end()
+	defer n.shutdown()
 	wait(t, "the node has a session", func() bool { return strings.HasSuffix(n.startState(), ")1") })
 	if code, _, errs := stockd(t, "serve", "--check", "--config", n.config); code != 0 {
 		t.Errorf("--check: exit code %d\n%s", code, errs)

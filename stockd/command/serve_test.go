@@ -16,34 +16,36 @@ func TestServeRejectsInvalidStripeSettings(t *testing.T) {
 	for name, c := range map[string]struct {
 		config string
 		code   int
-		says   []string
+		want   []string
 	}{
-		"nothing else": {"", 2, []string{"stripe_key_file (STOCKD_STRIPE_KEY_FILE)",
+		"no other settings": {"", 2, []string{"stripe_key_file (STOCKD_STRIPE_KEY_FILE)",
 			"stripe_webhook_secrets_file", "stripe_shop_url"}},
 		"no such file": {shop + "stripe_key_file = \"/nowhere/stripe.key\"\nstripe_webhook_secrets_file = " + file(hook), 3,
 			[]string{"/nowhere/stripe.key", "STOCKD_STRIPE_KEY_FILE"}},
 		"a public key": {shop + "stripe_key_file = " + file("pk_test_hunter2") + "stripe_webhook_secrets_file = " +
 			file(hook), 2, []string{"secret key (sk_"}},
-		"no such secret": {shop + "stripe_key_file = " + file(key) + "stripe_webhook_secrets_file = " + file("hunter2"), 2,
+		"invalid webhook secret": {shop + "stripe_key_file = " + file(key) + "stripe_webhook_secrets_file = " +
+			file("hunter2"), 2,
 			[]string{"webhook secret 1", "whsec_"}},
 		"an empty file": {shop + "stripe_key_file = " + file("\n") + "stripe_webhook_secrets_file = " + file(hook), 2,
 			[]string{"stripe_key_file", "is empty"}},
-		"a shop nowhere": {"stripe_shop_url = \"shop\"\nstripe_key_file = " + file(key) + "stripe_webhook_secrets_file = " +
+		"invalid shop URL": {"stripe_shop_url = \"shop\"\nstripe_key_file = " + file(key) + "stripe_webhook_secrets_file = " +
 			file(hook), 2, []string{"stripe_shop_url", "https://shop.example.org"}},
-		"a wrong API": {shop + "stripe_url = \"api\"\nstripe_key_file = " + file(key) + "stripe_webhook_secrets_file = " +
+		"invalid API URL": {shop + "stripe_url = \"api\"\nstripe_key_file = " + file(key) + "stripe_webhook_secrets_file = " +
 			file(hook), 2, []string{"stripe_url", "https://api.stripe.com"}},
-		"a sandbox too": {"sandbox = true\n" + shop + "stripe_key_file = " + file(key) + "stripe_webhook_secrets_file = " +
+		"sandbox, test key": {"sandbox = true\n" + shop + "stripe_key_file = " + file(key) +
+			"stripe_webhook_secrets_file = " +
 			file(hook), 3, []string{"tickets without paying"}},
 		"sandbox, live": {shop + "sandbox = true\nstripe_key_file = " + file("sk_live_0000000000") +
 			"stripe_webhook_secrets_file = " + file(hook), 2, []string{"together with a live key", "sandbox = false"}},
-		"all that it has": {shop + "stripe_key_file = " + file(key+"\n") + "stripe_webhook_secrets_file = " +
+		"valid": {shop + "stripe_key_file = " + file(key+"\n") + "stripe_webhook_secrets_file = " +
 			file(hook+"\n"+hook+"\n"), 3, []string{"start Postgres"}},
 	} {
 		code, _, errs := stockd(t, "serve", "--check", "--config", nodeConfig(t, "stripe = true\n"+c.config))
 		if code != c.code {
 			t.Errorf("%s: exit code %d, want %d: %s", name, code, c.code, errs)
 		}
-		for _, want := range c.says {
+		for _, want := range c.want {
 			if !strings.Contains(errs, want) {
 				t.Errorf("%s: the output lacks %q:\n%s", name, want, errs)
 			}

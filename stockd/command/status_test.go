@@ -41,23 +41,23 @@ func TestNodeServesAndReportsRooms(t *testing.T) {
 		code, out, problem := stockd(t, "status", "--url", "http://"+addr[0], "--api-key-file", file("api"))
 		for _, want := range []string{"n1", "ROOM", "spring", "open", "of 7", "3/s"} {
 			if code != 0 || !strings.Contains(out, want) {
-				t.Errorf("status: exit code %d, it does not show %q:\n%s%s", code, want, out, problem)
+				t.Errorf("status: exit code %d, want output %q:\n%s%s", code, want, out, problem)
 			}
 		}
 		const none = "there is no event of this organiser yet\n"
 		if _, out, problem = stockd(t, "status", "--url", "http://"+addr[0], "--api-key-file", file("arts")); out != none {
-			t.Errorf("an organiser without events sees %s%s", out, problem)
+			t.Errorf("status for an organiser without events: %s%s", out, problem)
 		}
-		metrics := body(t, "http://"+addr[0]+"/metrics")
+		metrics := httpGet(t, "http://"+addr[0]+"/metrics")
 		for _, want := range []string{`ticketrush_room_owned{room="spring"} 1`, `ticketrush_room_edges{room="spring"} 1`,
 			`ticketrush_room_max_active{room="spring"} 7`, `ticketrush_room_syncs_total{result="ok",room="spring"}`,
 			"ticketrush_room_strain "} {
 			if !strings.Contains(metrics, want) {
-				t.Errorf("the metrics do not have %s", want)
+				t.Errorf("the metrics lack %s", want)
 			}
 		}
 		c.Close()
-		n.end()
+		n.shutdown()
 	}
 }
 
@@ -73,7 +73,7 @@ func admitVisitor(t *testing.T, r *client.Room, first bool) int64 {
 			break
 		}
 		if ctx.Err() != nil {
-			t.Fatalf("the room cannot be entered: %+v, %v", entered, err)
+			t.Fatalf("Enter = %+v, %v", entered, err)
 		}
 	}
 	now := time.Now()
@@ -101,7 +101,7 @@ func admitVisitor(t *testing.T, r *client.Room, first bool) int64 {
 	return 0
 }
 
-func body(t *testing.T, url string) string {
+func httpGet(t *testing.T, url string) string {
 	t.Helper()
 	resp, err := http.Get(url)
 	if err != nil {

@@ -21,7 +21,7 @@ type testNode struct {
 	config string    // path of the configuration file
 	addr   [3]string // API, internal, gossip
 	ca     string    // CA certificate file; empty for plain HTTP
-	ended  chan int
+	exited chan int
 	errs   strings.Builder
 	stop   func()
 }
@@ -54,14 +54,15 @@ internal_key_file = "`+n.file("internal")+`"
 
 func (n *testNode) file(name string) string { return filepath.Join(n.dir, name) }
 
-// start runs the node until end is called or the test finishes.
+// start runs the node until shutdown is called or the test finishes.
 func (n *testNode) start(flags ...string) {
 	n.t.Helper()
 	ctx, stop := context.WithCancel(n.t.Context())
-	n.ended, n.stop = make(chan int, 1), stop
+	n.exited, n.stop = make(chan int, 1), stop
 	n.errs.Reset()
 	go func() {
-		n.ended <- run(ctx, append([]string{"serve", "--config", n.config}, flags...), console{out: io.Discard, err: &n.errs})
+		n.exited <- run(ctx, append([]string{"serve", "--config", n.config}, flags...),
+			console{out: io.Discard, err: &n.errs})
 	}()
 	for deadline := time.Now().Add(time.Minute); ; {
 		conn, err := net.Dial("tcp", n.addr[0])
@@ -70,21 +71,21 @@ func (n *testNode) start(flags ...string) {
 			return
 		}
 		select {
-		case code := <-n.ended:
-			n.t.Fatalf("the node exits with %d\n%s", code, n.errs.String())
+		case code := <-n.exited:
+			n.t.Fatalf("the node exited with code %d\n%s", code, n.errs.String())
 		case <-time.After(10 * time.Millisecond):
 		}
 		if time.Now().After(deadline) {
-			n.t.Fatal("the node does not listen")
+			n.t.Fatal("timed out waiting for the node to listen")
 		}
 	}
 }
 
-// end stops the node gracefully, like SIGTERM.
-func (n *testNode) end() {
+// shutdown stops the node gracefully, like SIGTERM.
+func (n *testNode) shutdown() {
 	n.t.Helper()
 	n.stop()
-	if code := <-n.ended; code != 0 {
-		n.t.Errorf("the node exits with %d\n%s", code, n.errs.String())
+	if code := <-n.exited; code != 0 {
+		n.t.Errorf("the node exited with code %d\n%s", code, n.errs.String())
 	}
 }

@@ -11,8 +11,8 @@ import (
 	"ticketrush/client/transit"
 )
 
-// authority creates a CA and a node certificate in the node's directory, using the keys commands.
-func (n *testNode) authority() {
+// createCertificates creates a CA and a node certificate in the node's directory, using the keys commands.
+func (n *testNode) createCertificates() {
 	n.t.Helper()
 	for _, args := range [][]string{
 		{"keys", "authority", "--out", n.file("ca.key")},
@@ -24,8 +24,8 @@ func (n *testNode) authority() {
 	}
 }
 
-// settings adds lines to the node's configuration.
-func (n *testNode) settings(lines string) {
+// addSettings adds lines to the node's configuration.
+func (n *testNode) addSettings(lines string) {
 	n.t.Helper()
 	text, err := os.ReadFile(n.config)
 	if err == nil {
@@ -40,11 +40,11 @@ func (n *testNode) settings(lines string) {
 // renewed certificate.
 func TestNodeWithTLSRequired(t *testing.T) {
 	n := newTestNode(t)
-	n.authority()
-	n.settings("sandbox = true\ntls_required = true\n" +
+	n.createCertificates()
+	n.addSettings("sandbox = true\ntls_required = true\n" +
 		"tls_cert_file = \"" + n.file("node.pem") + "\"\ntls_ca_file = \"" + n.file("ca.crt") + "\"\n")
 	n.start()
-	defer n.end()
+	defer n.shutdown()
 	t.Setenv("STOCKD_TLS_CA_FILE", n.file("ca.crt"))
 	status := func(scheme string) (code int, out, errs string) {
 		return stockd(t, "status", "--url", scheme+"://"+n.addr[0], "--api-key-file", n.file("api"))
@@ -61,21 +61,21 @@ func TestNodeWithTLSRequired(t *testing.T) {
 	}
 	defer transport.CloseIdleConnections()
 	n.ca = n.file("ca.crt")
-	n.onSale("1000")
-	held := n.must("POST", "/v1/events/fest/holds",
+	n.putOnSale("1000")
+	held := n.mustCall("POST", "/v1/events/fest/holds",
 		`{"buyer":{"documents":["X-1234"]},"items":[{"seat":"N-1-1","type":"adult"}]}`)
-	order := n.must("POST", "/v1/holds/"+held["id"].(string)+"/order", `{}`)
+	order := n.mustCall("POST", "/v1/holds/"+held["id"].(string)+"/order", `{}`)
 	path := "/v1/orders/" + order["id"].(string)
-	page := n.must("POST", path+"/payments", `{"provider":"sandbox","return_url":"/"}`)["pay_url"].(string)
-	n.must("POST", page[strings.Index(page, "/sandbox/"):], `{"action":"success"}`)
+	page := n.mustCall("POST", path+"/payments", `{"provider":"sandbox","return_url":"/"}`)["pay_url"].(string)
+	n.mustCall("POST", page[strings.Index(page, "/sandbox/"):], `{"action":"success"}`)
 	paid := func() bool {
-		state := n.must("GET", path, "")["state"]
+		state := n.mustCall("GET", path, "")["state"]
 		return state == "paid" || state == "issued"
 	}
 	for late := time.After(time.Minute); !paid(); {
 		select {
 		case <-late:
-			t.Fatal("the sandbox's message does not arrive")
+			t.Fatal("timed out waiting for the sandbox's webhook")
 		case <-time.After(50 * time.Millisecond):
 		}
 	}
@@ -96,7 +96,7 @@ func TestNodeWithTLSRequired(t *testing.T) {
 	for late := time.After(time.Minute); serial() == before; {
 		select {
 		case <-late:
-			t.Fatal("the renewed certificate is not taken")
+			t.Fatal("timed out waiting for the node to load the renewed certificate")
 		case <-time.After(50 * time.Millisecond):
 		}
 	}
@@ -106,7 +106,7 @@ func TestNodeWithTLSRequired(t *testing.T) {
 func TestServeRejectsInvalidTLSSettings(t *testing.T) {
 	t.Parallel()
 	n := &testNode{t: t, dir: t.TempDir()}
-	n.authority()
+	n.createCertificates()
 	elsewhere := n.file("elsewhere.pem")
 	if code, _, errs := stockd(t, "keys", "certificate", n.file("ca.key"), "10.0.0.12", "--out", elsewhere); code != 0 {
 		t.Fatal(errs)
@@ -116,28 +116,28 @@ func TestServeRejectsInvalidTLSSettings(t *testing.T) {
 	for name, c := range map[string]struct {
 		lines string
 		code  int
-		says  []string
+		want  []string
 	}{
 		"no such file": {ca + line("tls_cert_file", "/nowhere/n1.pem"), 3, []string{"tls_cert_file", "/nowhere/n1.pem"}},
 		"for another address": {ca + line("tls_cert_file", elsewhere), 2,
 			[]string{"for 10.0.0.12, but not for 127.0.0.1", "stockd keys certificate"}},
-		"unknown authority":   {cert, 2, []string{"tls_ca_file"}},
-		"the authority's key": {cert + line("tls_ca_file", n.file("ca.key")), 2, []string{"tls_ca_file", ".crt"}},
-		"a key alone":         {line("tls_key_file", n.file("node.pem")), 2, []string{"tls_key_file", "tls_cert_file"}},
-		"required without":    {"tls_required = true\n", 2, []string{"tls_required", "stockd keys certificate"}},
-		"another sort":        {ca + line("tls_cert_file", write(t, "x", "current 1 AAAA\n")), 2, []string{"want PEM"}},
-		"right":               {cert + ca + "tls_required = true\n", 3, []string{"postgres"}},
+		"unknown authority":        {cert, 2, []string{"tls_ca_file"}},
+		"the authority's key":      {cert + line("tls_ca_file", n.file("ca.key")), 2, []string{"tls_ca_file", ".crt"}},
+		"key without certificate":  {line("tls_key_file", n.file("node.pem")), 2, []string{"tls_key_file", "tls_cert_file"}},
+		"required, no certificate": {"tls_required = true\n", 2, []string{"tls_required", "stockd keys certificate"}},
+		"not PEM":                  {ca + line("tls_cert_file", write(t, "x", "current 1 AAAA\n")), 2, []string{"want PEM"}},
+		"valid":                    {cert + ca + "tls_required = true\n", 3, []string{"postgres"}},
 	} {
 		config := nodeConfig(t, c.lines)
 		for _, args := range [][]string{{"serve", "--check", "--config", config}, {"serve", "--config", config}} {
-			if c.code == 3 && len(args) == 3 && name == "right" {
+			if c.code == 3 && len(args) == 3 && name == "valid" {
 				continue // it would wait for Postgres
 			}
 			code, _, errs := stockd(t, args...)
 			if code != c.code {
 				t.Errorf("%s: exit code %d, want %d\n%s", name, code, c.code, errs)
 			}
-			for _, want := range c.says {
+			for _, want := range c.want {
 				if !strings.Contains(strings.ToLower(errs), strings.ToLower(want)) {
 					t.Errorf("%s: the output lacks %q:\n%s", name, want, errs)
 				}
@@ -162,6 +162,6 @@ func TestServeWarnsOnceAboutPlainHTTP(t *testing.T) {
 	beyond := strings.ReplaceAll(string(text), `addr = "127.0.0.1:171`, `addr = "192.0.2.1:171`)
 	config = write(t, "stockd.toml", "internal_key_file = \""+keys+"\"\n"+beyond)
 	if _, _, errs := stockd(t, "serve", "--check", "--config", config); strings.Count(errs, warning) != 1 {
-		t.Errorf("beyond loopback: %s", errs)
+		t.Errorf("on a non-loopback address: %s", errs)
 	}
 }

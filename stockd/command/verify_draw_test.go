@@ -30,14 +30,14 @@ func (r *verifiedRoom) file(name string) string {
 	return filepath.Join(r.dir, filepath.FromSlash(name))
 }
 
-// change rewrites one of the room's files.
-func (r *verifiedRoom) change(t *testing.T, name, was, is string) {
+// change replaces the first occurrence of from with to in one of the room's files.
+func (r *verifiedRoom) change(t *testing.T, name, from, to string) {
 	t.Helper()
 	text, err := os.ReadFile(r.file(name))
-	if err != nil || !strings.Contains(string(text), was) {
-		t.Fatalf("%s has no %q: %v", name, was, err)
+	if err != nil || !strings.Contains(string(text), from) {
+		t.Fatalf("%s has no %q: %v", name, from, err)
 	}
-	if err := os.WriteFile(r.file(name), []byte(strings.Replace(string(text), was, is, 1)), 0o600); err != nil {
+	if err := os.WriteFile(r.file(name), []byte(strings.Replace(string(text), from, to, 1)), 0o600); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -155,17 +155,17 @@ func TestVerifyDrawFromFilesAndURLs(t *testing.T) {
 	keyFile := write(t, "room.key", r.key+"\n")
 	for name, tc := range map[string]struct {
 		args []string
-		says []string
+		want []string
 	}{
 		"files": {append([]string{r.file("log/draw"), "--log", r.file("log")}, all...),
 			[]string{"the draw holds: 18 steps, 1 more"}},
 		"address": {append([]string{address}, all...), []string{"the draw holds: 18 steps, 1 more"}},
 		"with a slash": {append([]string{address + "/"}, all...),
 			[]string{"the draw holds: 18 steps, 1 more", "frontier 400, grant 1, seal 1", "signed by tickets.example.com"}},
-		"the draw's": {append([]string{address + "/log/draw"}, all...),
+		"URL of the draw file": {append([]string{address + "/log/draw"}, all...),
 			[]string{"the draw holds: 18 steps, 1 more", "number 108 of 1000", "ffffffff is not on the list"}},
 		"key in a file": {[]string{address, "--key", keyFile}, []string{"the draw holds: 15 steps, 1 more"}},
-		"file, log afar": {[]string{r.file("log/draw"), "--log", address + "/log"},
+		"local draw, remote log": {[]string{r.file("log/draw"), "--log", address + "/log"},
 			[]string{"--      checkpoint", "the draw holds: 14 steps, 2 more could not be checked"}},
 		"draw alone":        {[]string{r.file("log/draw")}, []string{"the draw holds: 4 steps, 2 more", "--      log"}},
 		"address, no log":   {[]string{address, "--log", "none"}, []string{"the draw holds: 4 steps, 2 more"}},
@@ -175,7 +175,7 @@ func TestVerifyDrawFromFilesAndURLs(t *testing.T) {
 		if code != failure.Done || errs != "" || strings.Contains(out, "FAILED") {
 			t.Errorf("%s: exit code %d\n%s%s", name, code, out, errs)
 		}
-		for _, want := range append(tc.says, "ok      list        1000 tids",
+		for _, want := range append(tc.want, "ok      list        1000 tids",
 			"--      beacon      no beacon (mode operator)") {
 			if !strings.Contains(out, want) {
 				t.Errorf("%s: the output lacks %q:\n%s", name, want, out)
@@ -190,19 +190,19 @@ func TestVerifyDrawDetectsTampering(t *testing.T) {
 	for name, tc := range map[string]struct {
 		change func(r *verifiedRoom)
 		args   func(r *verifiedRoom) []string
-		says   []string
+		want   []string
 	}{
 		"a tid changed": {func(r *verifiedRoom) { r.change(t, "log/draw", "\n0003", "\n0002") }, nil,
 			[]string{"FAILED  list", "line 5"}},
 		"a header changed": {func(r *verifiedRoom) { r.change(t, "log/draw", `"edition":1`, `"edition":2`) }, nil,
 			[]string{"FAILED  seed", "FAILED  once", "edition 2"}},
-		"no draw at all": {func(r *verifiedRoom) { r.write(t, "log/draw", []byte("<html>\n")) }, nil,
+		"not a draw file": {func(r *verifiedRoom) { r.write(t, "log/draw", []byte("<html>\n")) }, nil,
 			[]string{"FAILED  format"}},
 		"a receipt forged": {func(r *verifiedRoom) { r.change(t, "receipt0", `"ordinal":`, `"ordinal":1`) },
 			func(r *verifiedRoom) []string {
 				return []string{"--receipt", r.receipts[0], "--receipt", r.receipts[1]}
 			}, []string{"FAILED  receipt", "ok      receipt"}},
-		"no receipt": {func(r *verifiedRoom) { r.write(t, "receipt0", []byte("{")) },
+		"malformed receipt": {func(r *verifiedRoom) { r.write(t, "receipt0", []byte("{")) },
 			func(r *verifiedRoom) []string { return []string{"--receipt", r.receipts[0]} }, []string{"FAILED  receipt", "JSON"}},
 		"a receipt of another draw": {func(r *verifiedRoom) {
 			r.change(t, "log/draw",
@@ -213,13 +213,13 @@ func TestVerifyDrawDetectsTampering(t *testing.T) {
 		"the log changed": {func(r *verifiedRoom) { r.change(t, "log/tile/entries/000", `"count":1000`, `"count":1001`) },
 			nil,
 			[]string{"FAILED  log", "FAILED  root"}},
-		"the log cut": {func(r *verifiedRoom) { r.change(t, "log/checkpoint", "\n404\n", "\n403\n") },
+		"checkpoint size changed": {func(r *verifiedRoom) { r.change(t, "log/checkpoint", "\n404\n", "\n403\n") },
 			func(r *verifiedRoom) []string { return []string{"--key", r.key} }, []string{"FAILED  checkpoint"}},
-		"a bundle gone": {func(r *verifiedRoom) { _ = os.Remove(r.file("log/tile/entries/000")) },
+		"entry bundle missing": {func(r *verifiedRoom) { _ = os.Remove(r.file("log/tile/entries/000")) },
 			nil, []string{"FAILED  log"}},
 		"no log": {func(r *verifiedRoom) { _ = os.RemoveAll(r.file("log/checkpoint")) }, nil,
 			[]string{"FAILED  checkpoint"}},
-		"the log written anew": {func(r *verifiedRoom) {
+		"log rewritten": {func(r *verifiedRoom) {
 			sign := r.keys(t)
 			log := new(openlog.Log)
 			if _, _, err := log.Append([]byte(`{"n":0,"kind":"commit"}`)); err != nil {
@@ -239,7 +239,7 @@ func TestVerifyDrawDetectsTampering(t *testing.T) {
 		if code != failure.Failed || !strings.Contains(out, "the draw does not hold: ") || errs != "" {
 			t.Errorf("%s: exit code %d\n%s%s", name, code, out, errs)
 		}
-		for _, want := range tc.says {
+		for _, want := range tc.want {
 			if !strings.Contains(out, want) {
 				t.Errorf("%s: the output lacks %q:\n%s", name, want, out)
 			}
@@ -267,36 +267,38 @@ func TestVerifyDrawReportsBadInput(t *testing.T) {
 	for name, tc := range map[string]struct {
 		args []string
 		code int
-		says []string
+		want []string
 	}{
-		"nothing":      {nil, failure.Misused, []string{"<draw>"}},
-		"no file":      {[]string{"/nowhere/draw"}, failure.Missing, []string{"/nowhere/draw"}},
-		"no folder":    {[]string{file, "--log", "/nowhere/log"}, failure.Misused, []string{"--log", "/nowhere/log"}},
-		"no key":       {[]string{file, "--key", "spring"}, failure.Misused, []string{"--key", "name+hash+base64"}},
-		"no key in it": {[]string{file, "--key", file}, failure.Misused, []string{"--key"}},
-		"no kept": {[]string{file, "--seen", "/nowhere/checkpoint"}, failure.Misused,
+		"nothing":           {nil, failure.Misused, []string{"<draw>"}},
+		"no file":           {[]string{"/nowhere/draw"}, failure.Missing, []string{"/nowhere/draw"}},
+		"no log directory":  {[]string{file, "--log", "/nowhere/log"}, failure.Misused, []string{"--log", "/nowhere/log"}},
+		"malformed key":     {[]string{file, "--key", "spring"}, failure.Misused, []string{"--key", "name+hash+base64"}},
+		"file is not a key": {[]string{file, "--key", file}, failure.Misused, []string{"--key"}},
+		"no checkpoint file": {[]string{file, "--seen", "/nowhere/checkpoint"}, failure.Misused,
 			[]string{"--seen", "/nowhere/checkpoint"}},
-		"kept nonsense":   {[]string{file, "--seen", r.receipts[0]}, failure.Misused, []string{"--seen"}},
-		"no receipt file": {[]string{file, "--receipt", "/nowhere/r"}, failure.Misused, []string{"--receipt", "/nowhere/r"}},
-		"no tid":          {[]string{file, "--tid", "me"}, failure.Misused, []string{"--tid", "32 hexadecimal digits"}},
-		"not drawn yet":   {[]string{room.URL + "/early"}, failure.Missing, []string{"/early/log/draw", "once it has drawn"}},
-		"busy":            {[]string{room.URL + "/busy"}, failure.Missing, []string{"503"}},
+		"malformed checkpoint": {[]string{file, "--seen", r.receipts[0]}, failure.Misused, []string{"--seen"}},
+		"no receipt file": {[]string{file, "--receipt", "/nowhere/r"}, failure.Misused,
+			[]string{"--receipt", "/nowhere/r"}},
+		"malformed tid": {[]string{file, "--tid", "me"}, failure.Misused, []string{"--tid", "32 hexadecimal digits"}},
+		"not drawn yet": {[]string{room.URL + "/early"}, failure.Missing,
+			[]string{"/early/log/draw", "once it has drawn"}},
+		"busy": {[]string{room.URL + "/busy"}, failure.Missing, []string{"503"}},
 		"cut": {[]string{room.URL + "/cut", "--log", "none"}, failure.Failed,
 			[]string{"/cut/log/draw", "unexpected EOF"}},
-		"log busy":       {[]string{file, "--log", room.URL + "/busy"}, failure.Missing, []string{"503", "the log"}},
-		"nobody listens": {[]string{"http://127.0.0.1:1/"}, failure.Missing, []string{"127.0.0.1:1"}},
+		"log busy":           {[]string{file, "--log", room.URL + "/busy"}, failure.Missing, []string{"503", "the log"}},
+		"connection refused": {[]string{"http://127.0.0.1:1/"}, failure.Missing, []string{"127.0.0.1:1"}},
 	} {
 		code, out, errs := stockd(t, append([]string{"verify-draw"}, tc.args...)...)
 		if code != tc.code {
 			t.Errorf("%s: exit code %d, want %d\n%s%s", name, code, tc.code, out, errs)
 		}
-		for _, want := range tc.says {
+		for _, want := range tc.want {
 			if !strings.Contains(errs, want) {
 				t.Errorf("%s: the output lacks %q:\n%s", name, want, errs)
 			}
 		}
 		if strings.Contains(out, "the draw holds") {
-			t.Errorf("%s: it says that the draw holds", name)
+			t.Errorf("%s: the draw was reported as valid", name)
 		}
 	}
 }
