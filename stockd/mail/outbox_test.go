@@ -63,8 +63,8 @@ func (o *fixture) lease() *ledger.Mail {
 	return new(must(o.db.MailLease(o.t.Context(), lease.Seconds())))
 }
 
-// try makes one delivery attempt immediately and returns the mail's state and reason.
-func (o *fixture) try() string {
+// attempt makes one delivery attempt immediately and returns the mail's state and reason.
+func (o *fixture) attempt() string {
 	c, m := &connection{server: &o.config.Sender.Server}, o.lease()
 	defer c.close()
 	o.settle(o.t.Context(), m, o.deliver(o.t.Context(), c, m))
@@ -93,7 +93,7 @@ func TestRejectionsSetStateAndReason(t *testing.T) {
 			return &smtp.SMTPError{Code: c.code, EnhancedCode: smtp.EnhancedCode{c.code / 100, c.subject, 1},
 				Message: "<buyer@example.org> \xff no"}
 		}), 1)
-		if got := o.try(); !strings.HasPrefix(got, c.want) || strings.Contains(got+o.log.String(), "buyer") {
+		if got := o.attempt(); !strings.HasPrefix(got, c.want) || strings.Contains(got+o.log.String(), "buyer") {
 			t.Errorf("%s, want %s\n%s", got, c.want, &o.log)
 		}
 		if o.sql("SELECT FROM ledger.mails WHERE due_at >= queued_at + interval '15 s'") != 1 {
@@ -102,11 +102,11 @@ func TestRejectionsSetStateAndReason(t *testing.T) {
 	}
 }
 
-func TestServerThatIsDown(t *testing.T) {
+func TestOutageRaisesAlarmAndBacksOff(t *testing.T) {
 	t.Parallel()
 	down := newRelay(t, NoTLS, nil)
-	o, calm := newFixture(t, down, 2), &ledger.Mail{}
-	o.try()
+	o, plain := newFixture(t, down, 2), &ledger.Mail{}
+	o.attempt()
 	_ = down.server.Close()
 	alarm := func() string {
 		_ = o.updateBacklog(t.Context())
@@ -114,26 +114,26 @@ func TestServerThatIsDown(t *testing.T) {
 		return text
 	}
 	for range outagesMax {
-		if early, got := alarm(), o.try(); early != "" || !strings.HasPrefix(got, "queued connect") {
+		if early, got := alarm(), o.attempt(); early != "" || !strings.HasPrefix(got, "queued connect") {
 			t.Fatal(early, got)
 		}
 	}
 	if alarm() != "The mail server takes no mail. Mails that wait: 1." || o.letters != 1 ||
-		o.nextDelay(calm) < time.Second {
-		t.Errorf("%q, %d letters, pace %v", alarm(), o.letters, o.nextDelay(calm))
+		o.nextDelay(plain) < time.Second {
+		t.Errorf("alarm %q, %d letters rendered, delay %v", alarm(), o.letters, o.nextDelay(plain))
 	}
 	o.sql("UPDATE ledger.mails SET queued_at = now() - interval '97 hours'")
 	o.config.Sender = newRelay(t, NoTLS, nil).sender
 	o.outages.Store(1)
-	if late, got := alarm(), o.try(); !strings.Contains(late, "late") || !strings.HasPrefix(got, "failed not sent") {
+	if late, got := alarm(), o.attempt(); !strings.Contains(late, "late") || !strings.HasPrefix(got, "failed not sent") {
 		t.Fatal(late, got)
 	}
 	must(o.db.MailsRetry(t.Context()))
-	if got := o.try(); got != "sent " || alarm() != "" || o.nextDelay(calm) != time.Millisecond {
-		t.Errorf("%s, %q, pace %v", got, alarm(), o.nextDelay(calm))
+	if got := o.attempt(); got != "sent " || alarm() != "" || o.nextDelay(plain) != time.Millisecond {
+		t.Errorf("result %s, alarm %q, delay %v", got, alarm(), o.nextDelay(plain))
 	}
-	if o.config.Busy = func() bool { return true }; o.nextDelay(calm) != time.Second {
-		t.Errorf("a node that sells waits %v", o.nextDelay(calm))
+	if o.config.Busy = func() bool { return true }; o.nextDelay(plain) != time.Second {
+		t.Errorf("delay on a busy node = %v, want 1s", o.nextDelay(plain))
 	}
 }
 
@@ -142,7 +142,8 @@ func TestTwoNodesSendEachMailOnce(t *testing.T) {
 	const mails = 200
 	r := newRelay(t, NoTLS, nil)
 	one := newFixture(t, r, mails)
-	one.sql("UPDATE ledger.mails SET queued_at = now() - interval '1 minute'") // the rush is over
+	// not queued recently, so sending is not throttled
+	one.sql("UPDATE ledger.mails SET queued_at = now() - interval '1 minute'")
 	ctx, stop := context.WithTimeout(t.Context(), time.Minute)
 	var nodes sync.WaitGroup
 	for _, o := range []*fixture{one, newFixtureOn(t, r, one.db)} {
@@ -155,11 +156,11 @@ func TestTwoNodesSendEachMailOnce(t *testing.T) {
 	nodes.Wait()
 	once := one.sql("SELECT FROM ledger.mails WHERE state = 'sent' AND tries = 1")
 	if r.Received() != mails || once != mails || r.sessions.Load() > 2*defaultConnections {
-		t.Errorf("%d arrived, %d at the first try, over %d connections", r.Received(), once, r.sessions.Load())
+		t.Errorf("received %d mails, %d on the first attempt, over %d connections", r.Received(), once, r.sessions.Load())
 	}
 }
 
-func TestMailsWaitForARush(t *testing.T) {
+func TestSendingSlowsDuringSalesPeak(t *testing.T) {
 	t.Parallel()
 	o := newFixture(t, newRelay(t, NoTLS, nil), 51)
 	for _, c := range []struct {
@@ -189,11 +190,11 @@ func TestLostLeaseSendsNothing(t *testing.T) {
 	}
 	o.settle(t.Context(), slow, o.deliver(t.Context(), c, slow))
 	if !must(o.db.MailLeased(t.Context(), next.Tries, next.ID)) {
-		t.Error("an earlier lease has settled the mail")
+		t.Error("a stale lease updated the mail")
 	}
 	must(o.db.MailsErase(t.Context(), next.OrderID))
 	if o.deliver(t.Context(), c, next); r.Received() != 0 {
-		t.Errorf("%d mails", r.Received())
+		t.Errorf("received %d mails, want 0", r.Received())
 	}
 }
 
@@ -217,14 +218,14 @@ func TestPanicAffectsOnlyOneAttempt(t *testing.T) {
 	o := newFixture(t, newRelay(t, NoTLS, nil), 1)
 	source := o.config.Source
 	o.config.Source = func(context.Context, *ledger.Mail) (*Letter, error) { panic("a bad glyph") }
-	first := o.try()
-	if o.config.Source = source; !strings.Contains(first, "a bad glyph") || o.try() != "sent " {
+	first := o.attempt()
+	if o.config.Source = source; !strings.Contains(first, "a bad glyph") || o.attempt() != "sent " {
 		t.Error(first)
 	}
 }
 
-// Exim does not announce enhanced status codes, but operators still put them in its responses.
-func TestPolicyOfAServerThatAnnouncesNoCodes(t *testing.T) {
+// Exim does not advertise enhanced status codes, but operators still put them in its responses.
+func TestUnadvertisedEnhancedCodeIsParsed(t *testing.T) {
 	testkit.NeedPostgres(t) // before the server starts, which expects a connection
 	t.Parallel()
 	l := must(net.Listen("tcp", "127.0.0.1:0"))
@@ -243,7 +244,7 @@ func TestPolicyOfAServerThatAnnouncesNoCodes(t *testing.T) {
 	}()
 	r := newRelay(t, NoTLS, nil)
 	r.sender.Server.Addr = l.Addr().String()
-	if got := newFixture(t, r, 1).try(); got != "queued the mail server refused the recipient: 554 5.7.1" {
+	if got := newFixture(t, r, 1).attempt(); got != "queued the mail server refused the recipient: 554 5.7.1" {
 		t.Error(got)
 	}
 }
@@ -257,32 +258,32 @@ func TestConsecutiveRejectionsRaiseAlarm(t *testing.T) {
 		return nil
 	}), rejectionsMax)
 	for i := range rejectionsMax {
-		o.try()
+		o.attempt()
 		if text, _ := o.Alarm(); (text != "") != (i == rejectionsMax-1) {
-			t.Fatalf("after %d refusals: %q", i+1, text)
+			t.Fatalf("alarm after %d rejections: %q", i+1, text)
 		}
 	}
 	o.config.Sender = newRelay(t, NoTLS, nil).sender
 	must(o.db.MailsRetry(t.Context()))
-	o.try()
+	o.attempt()
 	if text, _ := o.Alarm(); text != "" {
 		t.Errorf("after a mail was sent: %q", text)
 	}
 }
 
-func TestAReplacedNoticeDoesNotDelayTheNext(t *testing.T) {
+func TestOutdatedNoticeDoesNotDelayNext(t *testing.T) {
 	t.Parallel()
 	o := &Outbox{config: Config{PerSecond: 0.01, Busy: func() bool { return true }}}
 	if wait := o.nextDelay(&ledger.Mail{Outdated: true}); wait != dropDelay {
-		t.Errorf("it takes %v", wait)
+		t.Errorf("delay = %v, want dropDelay", wait)
 	}
 }
 
-func TestAMailWhoseKeyIsGoneFailsAtOnce(t *testing.T) {
+func TestMissingContactKeyFailsMail(t *testing.T) {
 	t.Parallel()
 	o := newFixture(t, newRelay(t, NoTLS, nil), 1)
 	o.config.Source = func(context.Context, *ledger.Mail) (*Letter, error) { return nil, contact.ErrNoKey }
-	if got := o.try(); !strings.HasPrefix(got, "failed the key") {
+	if got := o.attempt(); !strings.HasPrefix(got, "failed the key") {
 		t.Error(got)
 	}
 }
@@ -295,7 +296,7 @@ func TestHaltDelaysMail(t *testing.T) {
 		t.Errorf("lease during a halt: %v", err)
 	}
 	o.sql("UPDATE ledger.identity SET halted_at = NULL")
-	if got := o.try(); got != "sent " {
+	if got := o.attempt(); got != "sent " {
 		t.Errorf("after the halt the mail is %q", got)
 	}
 }

@@ -63,19 +63,19 @@ func TestTenRejectionsPauseTheQueueAndLoseNothing(t *testing.T) {
 	}), mails)
 	queued := func() int64 { return must(o.db.MailBacklog(t.Context())).Queued }
 	for range rejectionsMax + 1 {
-		o.try()
+		o.attempt()
 	}
 	if wait := o.nextDelay(&ledger.Mail{}); wait != pauseMax || queued() != mails {
 		t.Fatalf("the pause is %v, and %d of %d mails are queued", wait, queued(), mails)
 	}
 	accepting.Store(true)
-	if got := o.try(); got != "sent " || o.nextDelay(&ledger.Mail{}) != time.Millisecond {
+	if got := o.attempt(); got != "sent " || o.nextDelay(&ledger.Mail{}) != time.Millisecond {
 		t.Fatalf("after the server has recovered: %q, pause %v", got, o.nextDelay(&ledger.Mail{}))
 	}
 	// The server works, so addresses that it rejects again are invalid and must not pause the queue a second time.
 	accepting.Store(false)
 	for range mails - 1 {
-		if got := o.try(); !strings.HasPrefix(got, "failed") {
+		if got := o.attempt(); !strings.HasPrefix(got, "failed") {
 			t.Fatalf("an invalid address: %q", got)
 		}
 	}
@@ -103,7 +103,7 @@ func TestInvalidAddressesDoNotPauseTheQueue(t *testing.T) {
 			return &smtp.SMTPError{Code: c.code, EnhancedCode: smtp.NoEnhancedCode, Message: c.text}
 		}), mails)
 		for range mails {
-			o.try()
+			o.attempt()
 		}
 		alarm, _ := o.Alarm()
 		wait, queued := o.nextDelay(&ledger.Mail{}), must(o.db.MailBacklog(t.Context())).Queued

@@ -16,15 +16,15 @@ func TestEncryptionAndAuthentication(t *testing.T) {
 		change func(*Server)
 		remedy string // empty if delivery succeeds
 	}{
-		"starttls":            {StartTLS, func(*Server) {}, ""},
-		"implicit":            {ImplicitTLS, func(*Server) {}, ""},
-		"none":                {NoTLS, func(*Server) {}, ""},
-		"no starttls offered": {NoTLS, func(s *Server) { s.TLS = "" }, "mail_tls"},
-		"wrong kind of TLS":   {StartTLS, func(s *Server) { s.TLS = ImplicitTLS }, "mail_tls"},
-		"unknown authority":   {StartTLS, func(s *Server) { s.Roots = nil }, "mail_ca_file"},
-		"the same, implicit":  {ImplicitTLS, func(s *Server) { s.Roots = nil }, "mail_ca_file"},
-		"wrong password":      {StartTLS, func(s *Server) { s.Password = "x" }, "password"},
-		"no login":            {StartTLS, func(s *Server) { s.User = "" }, "mail_user"},
+		"starttls":             {StartTLS, func(*Server) {}, ""},
+		"implicit":             {ImplicitTLS, func(*Server) {}, ""},
+		"none":                 {NoTLS, func(*Server) {}, ""},
+		"no starttls offered":  {NoTLS, func(s *Server) { s.TLS = "" }, "mail_tls"},
+		"wrong kind of TLS":    {StartTLS, func(s *Server) { s.TLS = ImplicitTLS }, "mail_tls"},
+		"unknown authority":    {StartTLS, func(s *Server) { s.Roots = nil }, "mail_ca_file"},
+		"unknown CA, implicit": {ImplicitTLS, func(s *Server) { s.Roots = nil }, "mail_ca_file"},
+		"wrong password":       {StartTLS, func(s *Server) { s.Password = "x" }, "password"},
+		"no user":              {StartTLS, func(s *Server) { s.User = "" }, "mail_user"},
 	} {
 		r := newRelay(t, c.server, nil)
 		c.change(&r.sender.Server)
@@ -36,13 +36,13 @@ func TestEncryptionAndAuthentication(t *testing.T) {
 	}
 }
 
-func TestServerThatHangs(t *testing.T) {
+func TestHangingServerIsAnOutage(t *testing.T) {
 	t.Parallel()
 	for _, step := range []string{"HELO", "MAIL", "RCPT", "DATA"} {
-		ctx, timeIsUp := context.WithCancel(t.Context())
+		ctx, cancel := context.WithCancel(t.Context())
 		r := newRelay(t, NoTLS, func(at string) error {
 			if at == step {
-				timeIsUp()
+				cancel()
 				<-t.Context().Done()
 			}
 			return nil
@@ -72,7 +72,7 @@ func TestBuyerInputIsEscaped(t *testing.T) {
 		}
 		for line := range strings.Lines(string(m.Raw)) {
 			if len(line) > 998 {
-				t.Errorf("a line of %d bytes", len(line))
+				t.Errorf("got a line of %d bytes, want at most 998", len(line))
 			}
 		}
 	}

@@ -46,7 +46,7 @@ func newRelay(t testing.TB, mode string, at func(step string) error) *relay {
 	r.server.Backend = smtp.BackendFunc(func(c *smtp.Conn) (smtp.Session, error) {
 		r.sessions.Add(1)
 		r.ehloName.Store(c.Hostname())
-		return &session{Session: must(box.NewSession(c)), at: at, known: mode == NoTLS}, at("HELO")
+		return &session{Session: must(box.NewSession(c)), at: at, authenticated: mode == NoTLS}, at("HELO")
 	})
 	if mode != NoTLS {
 		web := httptest.NewTLSServer(nil) // for its certificate
@@ -66,15 +66,15 @@ func newRelay(t testing.TB, mode string, at func(step string) error) *relay {
 
 type session struct {
 	smtp.Session
-	at    func(step string) error
-	known bool
+	at            func(step string) error
+	authenticated bool
 }
 
 func (*session) AuthMechanisms() []string { return []string{sasl.Plain} }
 
 func (v *session) Auth(string) (sasl.Server, error) {
 	return sasl.NewPlainServer(func(_, user, password string) error {
-		if v.known = user == "shop" && password == "sésame"; !v.known {
+		if v.authenticated = user == "shop" && password == "sésame"; !v.authenticated {
 			return smtp.ErrAuthFailed
 		}
 		return nil
@@ -82,7 +82,7 @@ func (v *session) Auth(string) (sasl.Server, error) {
 }
 
 func (v *session) Mail(string, *smtp.MailOptions) error {
-	if !v.known {
+	if !v.authenticated {
 		return smtp.ErrAuthRequired
 	}
 	return v.at("MAIL")
