@@ -30,7 +30,7 @@ func TestWebhookSecretsOfStripe(t *testing.T) {
 		KeyFile: write(t, "stripe.key", "sk_test_0000000000\n")}
 	c = c.WithDefaults("host")
 	for name, text := range map[string]string{"lines": first + "\n" + second + "\n",
-		"lines of Windows": first + "\r\n" + second + "\r\n", "commas": first + "," + second,
+		"CRLF lines": first + "\r\n" + second + "\r\n", "commas": first + "," + second,
 		"spaces": first + "  " + second} {
 		filed, inEnv := c, c
 		filed.Stripe.WebhookSecretsFile = write(t, "stripe.whsec", text)
@@ -59,9 +59,9 @@ func TestPaymentDeadlineAtStripe(t *testing.T) {
 		{false, 24 * time.Hour, 24 * time.Hour}} {
 		config := Config{PaymentDeadline: Duration(c.set)}
 		config.Stripe.Use = c.stripe
-		told := strings.Contains(strings.Join(config.Warnings(), "\n"), "payment_deadline")
-		if got := config.PayFor(); got != c.want || told != (c.want < c.set) {
-			t.Errorf("%v with stripe = %v is %v, warning: %v", c.set, c.stripe, got, told)
+		warned := strings.Contains(strings.Join(config.Warnings(), "\n"), "payment_deadline")
+		if got := config.PayFor(); got != c.want || warned != (c.want < c.set) {
+			t.Errorf("deadline %v with stripe = %v: PayFor = %v, warning = %v", c.set, c.stripe, got, warned)
 		}
 	}
 }

@@ -7,7 +7,7 @@ import (
 	"ticketrush/stockd/web/admin"
 )
 
-func TestHistoryKeepsHoursInFewSamples(t *testing.T) {
+func TestHistoryDownsamplesOldEntries(t *testing.T) {
 	t.Parallel()
 	var h history
 	now := time.Unix(0, 0)
@@ -17,7 +17,7 @@ func TestHistoryKeepsHoursInFewSamples(t *testing.T) {
 	}
 	all := h.read("")
 	if age := now.Sub(all[0].At); len(all) > 300 || age > historyKept || age < historyKept-time.Minute {
-		t.Errorf("%d samples, the oldest of %v ago", len(all), age)
+		t.Errorf("got %d samples, the oldest %v old", len(all), age)
 	}
 	for i, s := range all[1:] {
 		if gap := s.At.Sub(all[i].At); gap > time.Minute || now.Sub(s.At) < historyFine && gap != sampleEvery {
@@ -25,6 +25,6 @@ func TestHistoryKeepsHoursInFewSamples(t *testing.T) {
 		}
 	}
 	if h.read("arts")[0].Sold != 2 || len(h.read("other")) != 0 {
-		t.Error("an organiser reads the totals of others")
+		t.Error("an organiser's history includes other organisers' totals")
 	}
 }

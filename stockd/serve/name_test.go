@@ -71,6 +71,6 @@ func TestAwaitFreeName(t *testing.T) {
 		t.Errorf("a crashed node that recorded no backend: %v", err)
 	}
 	if live, err := starting.SessionsOfNode(t.Context(), "n1"); err != nil || len(live) > 0 {
-		t.Errorf("the wait ended before the session: %v, %v", live, err)
+		t.Errorf("awaitFreeName returned before the session expired: %v, %v", live, err)
 	}
 }
