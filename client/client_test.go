@@ -108,10 +108,10 @@ func TestRequestIsRoutedToOwner(t *testing.T) {
 	}
 	if seen.Get("X-Stockd-Hop") != "" || seen.Get("X-Drop") != "" || seen.Get("X-Keep") != "1" ||
 		seen.Get("X-Stockd-Direct") != "1" {
-		t.Errorf("headers that arrived: %v", seen)
+		t.Errorf("the node received the headers %v", seen)
 	}
 	if header.Get("X-Stockd-Owner") != "" {
-		t.Error("a header of the cluster came out")
+		t.Error("an internal header leaked into the response")
 	}
 }
 
@@ -130,7 +130,7 @@ func TestMisdirectedResponseIsFollowed(t *testing.T) {
 		}
 	}
 	if n := c.calls[0].Load(); n != 1 {
-		t.Errorf("the wrong node was asked %d times: the hint was not kept", n)
+		t.Errorf("the former owner got %d requests, want 1", n)
 	}
 	// Late routes with an older epoch change nothing.
 	c.client.routes.Merge(&c.doc)
@@ -178,7 +178,7 @@ func TestUnreachableNodeIsEjected(t *testing.T) {
 	alone := newCluster(t, 0, Config{EjectFor: time.Minute, Budget: 300 * time.Millisecond}, nil)
 	for range 2 { // the only node is tried even while it is ejected
 		if status, _, header := alone.do(t, "GET", holdPath, ""); status != 503 || header.Get("Retry-After") == "" {
-			t.Errorf("all dead: %d", status)
+			t.Errorf("with all nodes down: status %d, want 503 with Retry-After", status)
 		}
 	}
 }
@@ -202,7 +202,7 @@ func TestSlowRequestIsRetriedOnlyIfIdempotent(t *testing.T) {
 		t.Errorf("a write with a key: %d after %d tries", status, c.calls[0].Load())
 	}
 	if c.client.nodes.isEjected(c.doc.Nodes[0].API, time.Now()) {
-		t.Error("a slow node was left out")
+		t.Error("a slow node was ejected")
 	}
 }
 
@@ -214,7 +214,7 @@ func TestLargeBodyIsRejected(t *testing.T) {
 		t.Errorf("%d %s", status, text)
 	}
 	if status, _, _ := c.do(t, "POST", holdPath, strings.Repeat("x", BodyMax)); status != 200 {
-		t.Errorf("the largest body: %d", status)
+		t.Errorf("body of BodyMax bytes: status %d, want 200", status)
 	}
 }
 
@@ -229,21 +229,21 @@ func TestUploadsAreStreamedWithoutRetry(t *testing.T) {
 	file := strings.Repeat("x", 3_000_000)
 	for _, path := range []string{"/v1/charts", "/v1/events/gala/guests"} {
 		if _, got, _ := c.do(t, "POST", path, file, "Authorization", "Bearer k", "Idempotency-Key", "k"); got != "3000000" {
-			t.Errorf("%s: the node got %s", path, got)
+			t.Errorf("%s: the node received %s bytes, want 3000000", path, got)
 		}
 		if status, _, _ := c.do(t, "POST", path, file); status != 413 {
 			t.Errorf("%s without an API key: %d", path, status)
 		}
 	}
 	if status, _, _ := c.do(t, "POST", "/v1/events/gala/holds", file, "Authorization", "Bearer k"); status != 413 {
-		t.Errorf("a hold: %d", status)
+		t.Errorf("oversized hold request: status %d, want 413", status)
 	}
 	if n := c.calls[0].Load(); n != 2 {
-		t.Errorf("%d calls for two files", n)
+		t.Errorf("got %d requests, want 2", n)
 	}
 }
 
-func TestStreamIsNotCut(t *testing.T) {
+func TestStreamOutlastsTimeouts(t *testing.T) {
 	t.Parallel()
 	next := make(chan struct{})
 	ended := make(chan struct{})
@@ -280,7 +280,7 @@ func TestCancellationReachesNode(t *testing.T) {
 	req := httptest.NewRequest("GET", "http://site.example"+holdPath, nil).WithContext(ctx)
 	if resp, err := c.client.RoundTrip(req); err == nil {
 		resp.Body.Close()
-		t.Error("no error")
+		t.Error("RoundTrip succeeded after cancellation")
 	}
 }
 
@@ -291,7 +291,7 @@ func TestRoutesAreFollowed(t *testing.T) {
 	deadline := time.Now().Add(5 * time.Second)
 	for len(c.client.Routes().Nodes()) == 0 {
 		if time.Now().After(deadline) {
-			t.Fatal("no routes")
+			t.Fatal("timed out waiting for routes")
 		}
 	}
 	if addr, epoch, ok := c.client.Owner(4095); !ok || epoch != 1 || addr != c.doc.Nodes[0].API {
@@ -348,7 +348,7 @@ func TestNewEpochEndsEjection(t *testing.T) {
 	c.client.nodes.eject(owner, time.Now())
 	c.client.routes.Merge(&c.doc) // ignored, because the epoch is older
 	if !c.client.nodes.isEjected(owner, time.Now()) {
-		t.Error("old routes brought it back")
+		t.Error("stale routes ended the ejection")
 	}
 	for i := range c.doc.Routes {
 		c.doc.Routes[i].Epoch = 3
@@ -357,7 +357,7 @@ func TestNewEpochEndsEjection(t *testing.T) {
 		t.Fatal(err)
 	}
 	if c.client.nodes.isEjected(owner, time.Now()) {
-		t.Error("a node that has just claimed everything is left out")
+		t.Error("the node is still ejected after claiming a newer epoch")
 	}
 }
 
@@ -369,7 +369,7 @@ func TestRequestMovesToNewOwner(t *testing.T) {
 		change       func(d *RoutesDocument)
 	}{
 		"another owner": {holdPath, "PATCH", func(d *RoutesDocument) { d.Routes = []Route{{77, 2, 1}} }},
-		"the node has gone": {"/v1/events/demo/holds", "POST",
+		"node left the cluster": {"/v1/events/demo/holds", "POST",
 			func(d *RoutesDocument) { d.Nodes, d.Routes = d.Nodes[1:], nil }},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -394,7 +394,7 @@ func TestRequestMovesToNewOwner(t *testing.T) {
 				t.Errorf("%d %s", status, text)
 			}
 			if g.client.nodes.isEjected(g.doc.Nodes[0].API, time.Now()) {
-				t.Error("the node that was left is left out: it may be healthy")
+				t.Error("the former owner was ejected although it may be healthy")
 			}
 		})
 	}
@@ -439,13 +439,13 @@ func TestTakeAccounts(t *testing.T) {
 	}
 	defer c.Close()
 	old, keyed := Node{ID: "a", API: "a:1"}, Node{ID: "b", API: "b:1", Accounts: true}
-	for _, living := range []struct {
+	for _, tc := range []struct {
 		nodes []Node
 		want  bool
 	}{{nil, true}, {[]Node{old}, false}, {[]Node{keyed}, true}, {[]Node{old, keyed}, false}} {
-		c.routes.Merge(&RoutesDocument{Nodes: living.nodes})
-		if got := c.TakeAccounts(t.Context()); got != living.want {
-			t.Errorf("%v: got %v", living.nodes, got)
+		c.routes.Merge(&RoutesDocument{Nodes: tc.nodes})
+		if got := c.TakeAccounts(t.Context()); got != tc.want {
+			t.Errorf("%v: got %v", tc.nodes, got)
 		}
 	}
 }

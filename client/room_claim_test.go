@@ -14,9 +14,9 @@ import (
 )
 
 // Concurrent claims use a bounded number of connections. A claim that gets none before its deadline is not granted.
-func TestClaimsThatWaitAreBounded(t *testing.T) {
+func TestConcurrentClaimsAreBounded(t *testing.T) {
 	t.Parallel()
-	var now, most atomic.Int64
+	var inFlight, peak atomic.Int64
 	release := make(chan struct{})
 	node := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Path == "/internal/v1/routes" {
@@ -24,12 +24,12 @@ func TestClaimsThatWaitAreBounded(t *testing.T) {
 				r.Host + `"}],"routes":[]}`))
 			return
 		}
-		for n := now.Add(1); ; {
-			if seen := most.Load(); n <= seen || most.CompareAndSwap(seen, n) {
+		for n := inFlight.Add(1); ; {
+			if seen := peak.Load(); n <= seen || peak.CompareAndSwap(seen, n) {
 				break
 			}
 		}
-		defer now.Add(-1)
+		defer inFlight.Add(-1)
 		select {
 		case <-release:
 		case <-r.Context().Done():
@@ -43,7 +43,7 @@ func TestClaimsThatWaitAreBounded(t *testing.T) {
 	}
 	t.Cleanup(c.Close)
 	r := c.Room("spring")
-	var granted, later atomic.Int64
+	var granted, deferred atomic.Int64
 	claim := func(i int, wait time.Duration) {
 		claimed, err := r.Claim(t.Context(), room.Claim{Tid: room.Tid{byte(i), byte(i >> 8)}, Until: time.Now().Add(wait)})
 		switch {
@@ -52,14 +52,14 @@ func TestClaimsThatWaitAreBounded(t *testing.T) {
 		case claimed.Granted:
 			granted.Add(1)
 		default:
-			later.Add(1)
+			deferred.Add(1)
 		}
 	}
 	var first, more sync.WaitGroup
 	for i := range claimsMax {
 		first.Go(func() { claim(i, time.Minute) })
 	}
-	for now.Load() < claimsMax && !t.Failed() {
+	for inFlight.Load() < claimsMax && !t.Failed() {
 		<-time.After(time.Millisecond)
 	}
 	for i := range claimsMax {
@@ -68,8 +68,8 @@ func TestClaimsThatWaitAreBounded(t *testing.T) {
 	more.Wait()
 	close(release)
 	first.Wait()
-	if most.Load() > claimsMax || granted.Load() != claimsMax || later.Load() != claimsMax {
-		t.Errorf("%d claims at once, %d granted, %d told to ask again", most.Load(), granted.Load(), later.Load())
+	if peak.Load() > claimsMax || granted.Load() != claimsMax || deferred.Load() != claimsMax {
+		t.Errorf("got %d concurrent claims, %d granted and %d deferred", peak.Load(), granted.Load(), deferred.Load())
 	}
 	full := c.Room("full")
 	for range claimsMax {
@@ -78,6 +78,6 @@ func TestClaimsThatWaitAreBounded(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	if _, err := full.Claim(ctx, room.Claim{Until: time.Now().Add(time.Minute)}); !errors.Is(err, context.Canceled) {
-		t.Errorf("a claim that was given up: %v", err)
+		t.Errorf("cancelled claim: got %v, want context.Canceled", err)
 	}
 }

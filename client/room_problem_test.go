@@ -25,22 +25,22 @@ func TestRoomErrorsRoundTrip(t *testing.T) {
 			if jerr != nil {
 				t.Fatal(jerr)
 			}
-			var there RoomProblem
-			if jerr := json.Unmarshal(text, &there); jerr != nil {
+			var decoded RoomProblem
+			if jerr := json.Unmarshal(text, &decoded); jerr != nil {
 				t.Fatal(jerr)
 			}
-			got := there.Err()
+			got := decoded.Err()
 			if status != known.status || !errors.Is(got, known.err) || got.Error() != err.Error() {
-				t.Errorf("%v (%d) arrives as %v (%d)", err, known.status, got, status)
+				t.Errorf("%v (%d) was decoded as %v (%d)", err, known.status, got, status)
 			}
 			for _, other := range roomProblems {
 				if other.code != known.code && errors.Is(got, other.err) {
-					t.Errorf("%v arrives as %v, too", err, other.err)
+					t.Errorf("%v also matches %v after decoding", err, other.err)
 				}
 			}
 		}
 		if codes[known.code] {
-			t.Errorf("the code %s stands for two errors", known.code)
+			t.Errorf("the code %s is used for two errors", known.code)
 		}
 		codes[known.code] = true
 	}
@@ -48,15 +48,15 @@ func TestRoomErrorsRoundTrip(t *testing.T) {
 		_, p := ProblemOf(fmt.Errorf("change: %w", &host.InvalidChange{Text: "give a reason", Unknown: unknown}))
 		var change *host.InvalidChange
 		if !errors.As(p.Err(), &change) || change.Text != "give a reason" || change.Unknown != unknown {
-			t.Errorf("an invalid change arrives as %v", p.Err())
+			t.Errorf("InvalidChange was decoded as %v", p.Err())
 		}
 	}
 	if status, p := ProblemOf(errors.New("anything else")); status != http.StatusServiceUnavailable ||
 		!errors.Is(p.Err(), host.ErrNotReady) {
-		t.Errorf("what is not known travels as %d %+v", status, p)
+		t.Errorf("unknown error: got %d %+v, want 503 and ErrNotReady", status, p)
 	}
 	if err := (RoomProblem{Code: "of-a-later-version", Detail: "hm"}).Err(); !errors.Is(err, ErrRoomRequest) {
-		t.Errorf("a code of a later version is %v", err)
+		t.Errorf("unknown code: got %v, want ErrRoomRequest", err)
 	}
 }
 
@@ -73,7 +73,7 @@ func FuzzRoomAnswer(f *testing.F) {
 		resp := &http.Response{StatusCode: status, Status: fmt.Sprint(status), Body: io.NopCloser(bytes.NewReader(body))}
 		err := readRoomResponse(resp, roomRequest{out: &claimed})
 		if err == nil && status >= 300 {
-			t.Fatalf("a refusal with status %d is taken for an answer", status)
+			t.Fatalf("status %d returned no error", status)
 		}
 		var change *host.InvalidChange
 		known := err == nil || errors.As(err, &change)
@@ -81,10 +81,10 @@ func FuzzRoomAnswer(f *testing.F) {
 			known = known || errors.Is(err, p.err)
 		}
 		if !known {
-			t.Fatalf("an error that callers do not know: %v", err)
+			t.Fatalf("undocumented error: %v", err)
 		}
 		if err != nil && claimed.Granted && json.Valid(body) && status >= 300 {
-			t.Fatal("a refusal has granted something")
+			t.Fatal("an error response granted the claim")
 		}
 	})
 }
@@ -100,7 +100,7 @@ func TestSyncResponseRoundTrips(t *testing.T) {
 			t.Fatal(err)
 		}
 		if got, err := DecodeSynced(text); err != nil || !reflect.DeepEqual(got, want) {
-			t.Errorf("%+v arrives as %+v, %v", want, got, err)
+			t.Errorf("%+v was decoded as %+v, %v", want, got, err)
 		}
 	}
 	for _, text := range []string{"", "\n{}", "{\"fence\":-1}\n", "null", "{}",
@@ -109,7 +109,7 @@ func TestSyncResponseRoundTrips(t *testing.T) {
 		`{"fence":1,"id":1,"phase":"open","frontier":[18446744073709551615,0]}`,
 		`{"fence":1,"id":1,"phase":"open","lobby":{"draw":{}}}`} {
 		if a, err := DecodeSynced([]byte(text)); err == nil {
-			t.Errorf("%q is read as %+v", text, a)
+			t.Errorf("DecodeSynced(%q) = %+v, want an error", text, a)
 		}
 	}
 }
@@ -129,15 +129,15 @@ func FuzzSynced(f *testing.F) {
 		a, err := DecodeSynced(text)
 		resp := &http.Response{StatusCode: http.StatusOK, Body: io.NopCloser(bytes.NewReader(text))}
 		decode := func(text []byte) error { _, err := DecodeSynced(text); return err }
-		refused := readRoomResponse(resp, roomRequest{read: decode})
+		readErr := readRoomResponse(resp, roomRequest{read: decode})
 		if err != nil {
-			if !errors.Is(refused, ErrRoomRequest) {
-				t.Fatalf("%v comes to callers as %v", err, refused)
+			if !errors.Is(readErr, ErrRoomRequest) {
+				t.Fatalf("decoding error %v was returned as %v, want ErrRoomRequest", err, readErr)
 			}
 			return
 		}
-		if err := a.Validate(); err != nil || refused != nil {
-			t.Fatalf("%q is read as %+v, which is %v, %v", text, a, err, refused)
+		if err := a.Validate(); err != nil || readErr != nil {
+			t.Fatalf("DecodeSynced(%q) = %+v; Validate: %v; readRoomResponse: %v", text, a, err, readErr)
 		}
 		again, err := EncodeSynced(a)
 		if err != nil {
@@ -148,7 +148,7 @@ func FuzzSynced(f *testing.F) {
 			t.Fatal(err)
 		}
 		if third, err := EncodeSynced(b); err != nil || !bytes.Equal(third, again) {
-			t.Fatalf("%q comes to the next as %q, %v", again, third, err)
+			t.Fatalf("%q was re-encoded as %q, %v", again, third, err)
 		}
 	})
 }
@@ -157,13 +157,13 @@ func FuzzSynced(f *testing.F) {
 func TestPartitionOfRoom(t *testing.T) {
 	t.Parallel()
 	if part := PartitionOfRoom("spring"); part != 2446 {
-		t.Errorf("the room spring is in partition %d, and was in 2446: its row in the ledger says so", part)
+		t.Errorf("PartitionOfRoom = %d, want 2446, as stored in existing ledgers", part)
 	}
 	seen := map[uint16]bool{}
 	for i := range 1000 {
 		seen[uint16(PartitionOfRoom(fmt.Sprint("room-", i)))] = true
 	}
 	if len(seen) < 800 {
-		t.Errorf("1,000 rooms are in %d partitions", len(seen))
+		t.Errorf("1,000 rooms use %d partitions, want at least 800", len(seen))
 	}
 }

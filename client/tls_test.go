@@ -80,14 +80,14 @@ func TestTLSSelection(t *testing.T) {
 		client.ensureRoutes(t.Context())
 		for i, addr := range addrs {
 			r, _ := http.NewRequestWithContext(t.Context(), "GET", "http://cluster/v1/events", nil)
-			answer, _, _ := client.try(&call{req: r, idempotent: true, deadline: time.Now().Add(time.Minute)}, addr)
+			resp, _, _ := client.try(&call{req: r, idempotent: true, deadline: time.Now().Add(time.Minute)}, addr)
 			status := 503
-			if answer != nil {
-				status = answer.StatusCode
-				answer.Body.Close()
+			if resp != nil {
+				status = resp.StatusCode
+				resp.Body.Close()
 			}
 			if want := []int{200, c.status}[i]; status != want {
-				t.Errorf("%s: node %d answers %d, want %d", c.what, i, status, want)
+				t.Errorf("%s: node %d returned %d, want %d", c.what, i, status, want)
 			}
 		}
 		if secure.Load() != c.secure || plain.Load() != c.plain {

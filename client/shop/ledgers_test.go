@@ -33,7 +33,7 @@ func TestOneEdgeSellsFromTwoLedgers(t *testing.T) {
 	}
 	for url, slug := range map[string]string{site: "opera", otherSite: "concert"} {
 		if e, err := shop.New(shop.Options{URL: url}).Event(ctx, slug); err == nil {
-			t.Errorf("%s knows the event %s of the other ledger: %+v", url, slug, e)
+			t.Errorf("%s serves the other ledger's event %s: %+v", url, slug, e)
 		}
 	}
 	if e, err := shop.New(shop.Options{URL: site}).Event(ctx, "concert"); err != nil || e.Slug != "concert" {

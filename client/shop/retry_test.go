@@ -17,26 +17,26 @@ func TestRetry(t *testing.T) {
 	t.Parallel()
 	never := func(shop.Answer) (time.Duration, bool) { return 0, false }
 	for name, c := range map[string]struct {
-		answers []int
-		retry   func(shop.Answer) (time.Duration, bool)
-		sent    int
-		err     string
+		statuses []int
+		retry    func(shop.Answer) (time.Duration, bool)
+		sent     int
+		err      string
 	}{
-		"at once":                 {[]int{201}, nil, 1, ""},
-		"not now":                 {[]int{503, 429, 502, 201}, nil, 4, ""},
-		"refused":                 {[]int{409}, nil, 1, "Taken (409 seat-taken): Others have it.\n  /items/0: N-1-1"},
-		"broken":                  {[]int{500}, nil, 1, "(500 seat-taken)"},
-		"switched off":            {[]int{503}, shop.Once, 1, "(503 seat-taken)"},
-		"another policy":          {[]int{429}, never, 1, "(429 seat-taken)"},
-		"refused after not now":   {[]int{503, 410}, nil, 2, "(410 seat-taken)"},
-		"a wait that is too long": {[]int{599}, nil, 1, "(503 seat-taken)"},
+		"success":               {[]int{201}, nil, 1, ""},
+		"temporary errors":      {[]int{503, 429, 502, 201}, nil, 4, ""},
+		"rejected":              {[]int{409}, nil, 1, "Taken (409 seat-taken): Others have it.\n  /items/0: N-1-1"},
+		"server error":          {[]int{500}, nil, 1, "(500 seat-taken)"},
+		"retries disabled":      {[]int{503}, shop.Once, 1, "(503 seat-taken)"},
+		"another policy":        {[]int{429}, never, 1, "(429 seat-taken)"},
+		"temporary, then final": {[]int{503, 410}, nil, 2, "(410 seat-taken)"},
+		"retry delay too long":  {[]int{599}, nil, 1, "(503 seat-taken)"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			var keys, bodies []string
 			server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 				body, _ := io.ReadAll(r.Body)
-				status := c.answers[min(len(keys), len(c.answers)-1)]
+				status := c.statuses[min(len(keys), len(c.statuses)-1)]
 				keys, bodies = append(keys, r.Header.Get("Idempotency-Key")), append(bodies, string(body))
 				w.Header().Set("X-Stockd-Retry-After-Ms", "1")
 				if status == 599 {

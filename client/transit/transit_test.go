@@ -19,21 +19,21 @@ import (
 	"time"
 )
 
-// files creates a certificate authority and a certificate that it has signed.
-func files(t *testing.T, names ...string) (dir string) {
+// newCertDir returns a directory with a certificate authority and a certificate that it has signed for names.
+func newCertDir(t *testing.T, names ...string) (dir string) {
 	t.Helper()
 	dir = t.TempDir()
 	secret, public, _, err := NewAuthority(time.Hour)
 	if err != nil {
 		t.Fatal(err)
 	}
-	put(t, dir, "ca.key", secret)
-	put(t, dir, "ca.crt", public)
+	writeFile(t, dir, "ca.key", secret)
+	writeFile(t, dir, "ca.crt", public)
 	renew(t, dir, time.Hour, names...)
 	return dir
 }
 
-func put(t *testing.T, dir, name string, text []byte) string {
+func writeFile(t *testing.T, dir, name string, text []byte) string {
 	t.Helper()
 	path := filepath.Join(dir, name)
 	if err := os.WriteFile(path, text, 0o600); err != nil {
@@ -48,15 +48,15 @@ func renew(t *testing.T, dir string, validity time.Duration, names ...string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	put(t, dir, "node.pem", text)
+	writeFile(t, dir, "node.pem", text)
 }
 
-var quiet = slog.New(slog.DiscardHandler)
+var discardLog = slog.New(slog.DiscardHandler)
 
 // serve starts a server whose responses describe the connection.
 func serve(t *testing.T, dir string, only bool) (addr string, connections *atomic.Int64) {
 	t.Helper()
-	certificate, err := OpenCertificate(filepath.Join(dir, "node.pem"), "", quiet)
+	certificate, err := OpenCertificate(filepath.Join(dir, "node.pem"), "", discardLog)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -82,10 +82,10 @@ func serve(t *testing.T, dir string, only bool) (addr string, connections *atomi
 	return inner.Addr().String(), connections
 }
 
-// caller returns a client that trusts an authority.
-func caller(t *testing.T, ca string) *http.Client {
+// newTLSClient returns a client that trusts the authority in the file ca.
+func newTLSClient(t *testing.T, ca string) *http.Client {
 	t.Helper()
-	trust, err := OpenTrust(ca, quiet)
+	trust, err := OpenTrust(ca, discardLog)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -96,24 +96,24 @@ func caller(t *testing.T, ca string) *http.Client {
 
 func post(t *testing.T, c *http.Client, url string, size int) (status int, text string) {
 	t.Helper()
-	answer, err := c.Post(url, "text/plain", strings.NewReader(strings.Repeat("x", size)))
+	resp, err := c.Post(url, "text/plain", strings.NewReader(strings.Repeat("x", size)))
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer answer.Body.Close()
-	said, err := io.ReadAll(answer.Body)
+	defer resp.Body.Close()
+	body, err := io.ReadAll(resp.Body)
 	if err != nil {
 		t.Fatal(err)
 	}
-	return answer.StatusCode, string(said)
+	return resp.StatusCode, string(body)
 }
 
 // One port serves TLS and plain HTTP/1.1, and many requests share one handshake.
 func TestPortAcceptsTLSAndPlainHTTP(t *testing.T) {
 	t.Parallel()
-	dir := files(t, "127.0.0.1")
+	dir := newCertDir(t, "127.0.0.1")
 	addr, connections := serve(t, dir, false)
-	secure, plain := caller(t, filepath.Join(dir, "ca.crt")), &http.Client{Transport: &http.Transport{}}
+	secure, plain := newTLSClient(t, filepath.Join(dir, "ca.crt")), &http.Client{Transport: &http.Transport{}}
 	defer plain.CloseIdleConnections()
 	for i := range 20 {
 		size := i * 10_000
@@ -125,7 +125,7 @@ func TestPortAcceptsTLSAndPlainHTTP(t *testing.T) {
 		}
 	}
 	if n := connections.Load(); n != 2 {
-		t.Errorf("%d connections for two clients", n)
+		t.Errorf("got %d connections, want 2", n)
 	}
 	only, _ := serve(t, dir, true)
 	if status, text := post(t, plain, "http://"+only, 100_000); status != http.StatusMisdirectedRequest ||
@@ -140,8 +140,8 @@ func TestPortAcceptsTLSAndPlainHTTP(t *testing.T) {
 // The response is streamed, and the handler detects a disconnected client.
 func TestAStreamOverTLS(t *testing.T) {
 	t.Parallel()
-	dir := files(t, "127.0.0.1")
-	certificate, err := OpenCertificate(filepath.Join(dir, "node.pem"), "", quiet)
+	dir := newCertDir(t, "127.0.0.1")
+	certificate, err := OpenCertificate(filepath.Join(dir, "node.pem"), "", discardLog)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -149,32 +149,32 @@ func TestAStreamOverTLS(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	left := make(chan struct{})
+	disconnected := make(chan struct{})
 	server := &http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		fmt.Fprint(w, "first")
 		w.(http.Flusher).Flush()
 		<-r.Context().Done()
-		close(left)
+		close(disconnected)
 	})}
 	Mark(server, true)
 	go func() { _ = server.Serve(certificate.Listen(inner)) }()
 	defer server.Close()
-	answer, err := caller(t, filepath.Join(dir, "ca.crt")).Get("http://" + inner.Addr().String())
+	resp, err := newTLSClient(t, filepath.Join(dir, "ca.crt")).Get("http://" + inner.Addr().String())
 	if err != nil {
 		t.Fatal(err)
 	}
 	first := make([]byte, 5)
-	if _, err := io.ReadFull(answer.Body, first); err != nil || string(first) != "first" {
+	if _, err := io.ReadFull(resp.Body, first); err != nil || string(first) != "first" {
 		t.Errorf("%q %v", first, err)
 	}
-	answer.Body.Close()
-	<-left
+	resp.Body.Close()
+	<-disconnected
 }
 
 // A new certificate takes effect without a restart, and an unusable file is ignored.
 func TestRenewedCertificateIsReloaded(t *testing.T) {
 	t.Parallel()
-	dir := files(t, "127.0.0.1")
+	dir := newCertDir(t, "127.0.0.1")
 	addr, _ := serve(t, dir, false)
 	serial := func() string {
 		//nolint:gosec // it looks at the certificate
@@ -197,7 +197,7 @@ func TestRenewedCertificateIsReloaded(t *testing.T) {
 	}
 	first := serial()
 	renew(t, dir, time.Hour, "127.0.0.1")
-	await("the renewed certificate is not taken", func() bool { return serial() != first })
+	await("the renewed certificate was not loaded", func() bool { return serial() != first })
 
 	var log bytes.Buffer
 	path := filepath.Join(dir, "node.pem")
@@ -205,8 +205,8 @@ func TestRenewedCertificateIsReloaded(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	put(t, dir, "node.pem", []byte("half a fi"))
-	await("nothing is said of the broken file", func() bool {
+	writeFile(t, dir, "node.pem", []byte("half a fi"))
+	await("the invalid file was not logged", func() bool {
 		return certificate.Ends().After(time.Now()) && log.Len() > 0
 	})
 	if !strings.Contains(log.String(), "the old ones stay in use") || strings.Count(log.String(), "\n") != 1 {
@@ -217,10 +217,10 @@ func TestRenewedCertificateIsReloaded(t *testing.T) {
 // Each failed handshake is a dial error that names the remedy, and nothing is sent in plain text.
 func TestFailedHandshakeIsDialError(t *testing.T) {
 	t.Parallel()
-	dir, other := files(t, "127.0.0.1", "n1.example.org"), files(t, "10.0.0.1")
+	dir, other := newCertDir(t, "127.0.0.1", "n1.example.org"), newCertDir(t, "10.0.0.1")
 	good, _ := serve(t, dir, false)
 	misnamed, _ := serve(t, other, false)
-	heard := make(chan []byte, 1)
+	received := make(chan []byte, 1)
 	plain, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -234,10 +234,10 @@ func TestFailedHandshakeIsDialError(t *testing.T) {
 		defer conn.Close()
 		first := make([]byte, 1)
 		_, _ = io.ReadFull(conn, first)
-		heard <- first
+		received <- first
 		fmt.Fprint(conn, "HTTP/1.1 400 Bad Request\r\n\r\n")
 	}()
-	for _, c := range []struct{ ca, addr, says string }{
+	for _, c := range []struct{ ca, addr, want string }{
 		{other, good, "is not in " + filepath.Join(other, "ca.crt")},
 		{"", good, "name the authority's certificate"},
 		{other, misnamed, "the certificate is for 10.0.0.1, but not for 127.0.0.1"},
@@ -247,7 +247,7 @@ func TestFailedHandshakeIsDialError(t *testing.T) {
 		if file != "" {
 			file = filepath.Join(c.ca, "ca.crt")
 		}
-		trust, err := OpenTrust(file, quiet)
+		trust, err := OpenTrust(file, discardLog)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -257,21 +257,21 @@ func TestFailedHandshakeIsDialError(t *testing.T) {
 		var op *net.OpError
 		if err == nil {
 			conn.Close()
-			t.Errorf("%s: connected", c.says)
-		} else if !errors.As(err, &op) || op.Op != "dial" || !strings.Contains(err.Error(), c.says) ||
+			t.Errorf("%s: connected", c.want)
+		} else if !errors.As(err, &op) || op.Op != "dial" || !strings.Contains(err.Error(), c.want) ||
 			log.Len() == 0 {
-			t.Errorf("%v\nwant: %s", err, c.says)
+			t.Errorf("%v\nwant: %s", err, c.want)
 		}
 	}
-	if first := <-heard; first[0] != handshakeByte {
-		t.Errorf("a node that speaks no TLS hears %q", first)
+	if first := <-received; first[0] != handshakeByte {
+		t.Errorf("the plain HTTP server received %q, want a TLS handshake", first)
 	}
 }
 
 // Certificates are accepted as editors and tools save them, and unusable files give an error that names the cause.
 func TestCertificateFileVariants(t *testing.T) {
 	t.Parallel()
-	dir, other := files(t, "127.0.0.1"), files(t, "127.0.0.1")
+	dir, other := newCertDir(t, "127.0.0.1"), newCertDir(t, "127.0.0.1")
 	text, err := os.ReadFile(filepath.Join(dir, "node.pem"))
 	if err != nil {
 		t.Fatal(err)
@@ -286,7 +286,7 @@ func TestCertificateFileVariants(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	ended, _, err := Issue(filepath.Join(dir, "ca.key"), []string{"127.0.0.1"}, -time.Hour)
+	expired, _, err := Issue(filepath.Join(dir, "ca.key"), []string{"127.0.0.1"}, -time.Hour)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -296,7 +296,7 @@ func TestCertificateFileVariants(t *testing.T) {
 	wide := []byte("\xff\xfe" + strings.Join(strings.Split(string(text), ""), "\x00") + "\x00")
 	for name, c := range map[string]struct {
 		cert, key []byte
-		says      string
+		want      string
 	}{
 		"one file":                {text, nil, ""},
 		"CRLF and a BOM":          {windows, nil, ""},
@@ -305,22 +305,22 @@ func TestCertificateFileVariants(t *testing.T) {
 		"two files":               {certificate, key, ""},
 		"two files, swapped":      {key, certificate, ""},
 		"the authority first":     {join(authority, certificate), key, ""},
-		"a key of another":        {certificate, foreignKey, "do not belong together"},
+		"mismatched key":          {certificate, foreignKey, "do not belong together"},
 		"no key":                  {certificate, nil, "tls_key_file"},
 		"no certificate":          {key, nil, "no certificate"},
-		"ended":                   {ended, nil, "the certificate expired on 2"},
-		"another sort of file":    {[]byte("current 1 AAAA\n"), nil, "want PEM"},
+		"expired":                 {expired, nil, "the certificate expired on 2"},
+		"not PEM":                 {[]byte("current 1 AAAA\n"), nil, "want PEM"},
 		"binary":                  {block.Bytes, nil, "DER"},
 		"a key with a passphrase": {certificate, pem.EncodeToMemory(&pem.Block{Type: "ENCRYPTED PRIVATE KEY"}), "passphrase"},
 	} {
 		own := t.TempDir()
-		certFile, keyFile := put(t, own, "cert.pem", c.cert), ""
+		certFile, keyFile := writeFile(t, own, "cert.pem", c.cert), ""
 		if c.key != nil {
-			keyFile = put(t, own, "key.pem", c.key)
+			keyFile = writeFile(t, own, "key.pem", c.key)
 		}
-		opened, err := OpenCertificate(certFile, keyFile, quiet)
-		if c.says != "" {
-			if err == nil || !strings.Contains(err.Error(), c.says) || !strings.Contains(err.Error(), own) {
+		opened, err := OpenCertificate(certFile, keyFile, discardLog)
+		if c.want != "" {
+			if err == nil || !strings.Contains(err.Error(), c.want) || !strings.Contains(err.Error(), own) {
 				t.Errorf("%s: %v", name, err)
 			}
 			continue
@@ -329,7 +329,7 @@ func TestCertificateFileVariants(t *testing.T) {
 			t.Errorf("%s: %v", name, err)
 			continue
 		}
-		trust, err := OpenTrust(filepath.Join(dir, "ca.crt"), quiet)
+		trust, err := OpenTrust(filepath.Join(dir, "ca.crt"), discardLog)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -341,14 +341,15 @@ func TestCertificateFileVariants(t *testing.T) {
 			t.Errorf("%s: at another address: %v", name, err)
 		}
 	}
-	if _, err := OpenTrust(filepath.Join(dir, "ca.key"), quiet); err == nil || !strings.Contains(err.Error(), ".crt") {
-		t.Errorf("the authority's secret on a node: %v", err)
+	if _, err := OpenTrust(filepath.Join(dir, "ca.key"), discardLog); err == nil ||
+		!strings.Contains(err.Error(), ".crt") {
+		t.Errorf("OpenTrust with the authority's private key: %v", err)
 	}
 }
 
 func TestNamesOfCertificates(t *testing.T) {
 	t.Parallel()
-	dir := files(t, "https://n1.example.org:7301", "[::1]:7301", "::1", "10.0.0.11")
+	dir := newCertDir(t, "https://n1.example.org:7301", "[::1]:7301", "::1", "10.0.0.11")
 	names, err := Names(filepath.Join(dir, "node.pem"))
 	if got := strings.Join(names, " "); err != nil || got != "n1.example.org ::1 ::1 10.0.0.11" {
 		t.Errorf("%s %v", got, err)
