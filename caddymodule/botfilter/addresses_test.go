@@ -20,8 +20,8 @@ type filterSim struct {
 	drawn       map[[16]byte]bool
 }
 
-// keptToken is the token that a client stores for a place. Presenting a copy of it is a replay.
-type keptToken struct {
+// storedToken is the token that a client stores for a place. Presenting a copy of it is a replay.
+type storedToken struct {
 	tid     [16]byte
 	pending Pending
 }
@@ -34,15 +34,15 @@ func newFilterSim(edges int) *filterSim {
 	return l
 }
 
-func (l *filterSim) newToken() keptToken {
+func (l *filterSim) newToken() storedToken {
 	l.tids++
-	t := keptToken{pending: Pending{Since: l.now}}
+	t := storedToken{pending: Pending{Since: l.now}}
 	binary.BigEndian.PutUint64(t.tid[:], l.tids)
 	return t
 }
 
 // present sends a token to an edge, and updates it from the response.
-func (l *filterSim) present(t *keptToken, addr netip.Addr, edge int, solved bool) Verdict {
+func (l *filterSim) present(t *storedToken, addr netip.Addr, edge int, solved bool) Verdict {
 	n := l.edges[edge%len(l.edges)]
 	f := Facts{Used: n.Used(l.now, addr), Solved: solved}
 	b := Booking{Address: addr, Tid: t.tid, Free: FreePlaces, Edges: len(l.edges), Deadline: l.closes}
@@ -73,8 +73,8 @@ type stuffingPlan struct {
 	ipv6             bool // uses another address of its /64 for each request
 }
 
-// stuff returns how many places a stuffer has in the draw.
-func (s stuffingPlan) stuff(edges int) int {
+// run executes the plan and returns the number of places that it gets into the draw.
+func (s stuffingPlan) run(edges int) int {
 	l := newFilterSim(edges)
 	requests := 0
 	from := func(second bool) netip.Addr {
@@ -93,7 +93,7 @@ func (s stuffingPlan) stuff(edges int) int {
 		}
 		l.now, l.drawn = opening, map[[16]byte]bool{}
 	}
-	var tokens []keptToken
+	var tokens []storedToken
 	l.run(func(second int) {
 		joins := s.perSecond
 		if second == 0 {
@@ -110,7 +110,7 @@ func (s stuffingPlan) stuff(edges int) int {
 			}
 			if s.replays {
 				l.present(new(tokens[i]), from(false), i+second, s.solves)
-				l.present(&keptToken{tid: tokens[i].tid, pending: Pending{Since: l.now}}, from(false), i+second+1, s.solves)
+				l.present(&storedToken{tid: tokens[i].tid, pending: Pending{Since: l.now}}, from(false), i+second+1, s.solves)
 			}
 			l.present(&tokens[i], from(s.moves), i, s.solves)
 		}
@@ -134,7 +134,7 @@ func TestOneAddressGetsAtMost150OfTheFirst1000Places(t *testing.T) {
 			if s.moves && edges > 3 {
 				continue // two addresses have two allowances
 			}
-			places := s.stuff(edges)
+			places := s.run(edges)
 			first := 0
 			for _, lot := range rand.New(rand.NewPCG(1, 2)).Perm(1000 + places)[:1000] {
 				if lot < places {
@@ -152,25 +152,25 @@ func TestOneAddressGetsAtMost150OfTheFirst1000Places(t *testing.T) {
 func TestFansSpreadOverANetworkWaitNoLonger(t *testing.T) {
 	t.Parallel()
 	for _, edges := range []int{1, 2, 8} {
-		l, dice := newFilterSim(edges), rand.New(rand.NewPCG(3, 4))
+		l, rng := newFilterSim(edges), rand.New(rand.NewPCG(3, 4))
 		type fan struct {
-			keptToken
+			storedToken
 			host    byte
 			returns time.Time
 		}
 		var fans []fan
 		// The load balancer sends each address to one edge, which is the worst case.
 		visit := func(f *fan) Verdict {
-			return l.present(&f.keptToken, netip.AddrFrom4([4]byte{192, 0, 2, f.host}), int(f.host), false)
+			return l.present(&f.storedToken, netip.AddrFrom4([4]byte{192, 0, 2, f.host}), int(f.host), false)
 		}
 		l.run(func(second int) {
 			for i := range fans {
 				if f := &fans[i]; !l.drawn[f.tid] && !l.now.Before(f.returns) && visit(f).Open {
-					t.Fatalf("%d edges: a place does not count after the wait that was announced", edges)
+					t.Fatalf("%d edges: a place is still unsettled after the announced wait", edges)
 				}
 			}
 			for len(fans) < min(2000, 40*(second+1)) {
-				f := fan{keptToken: l.newToken(), host: byte(1 + dice.IntN(254))}
+				f := fan{storedToken: l.newToken(), host: byte(1 + rng.IntN(254))}
 				v := visit(&f)
 				if edges <= 2 && v.Wait > Patience {
 					t.Fatalf("%d edges: a fan waits %v", edges, v.Wait)
@@ -204,7 +204,7 @@ func TestEachFurtherPlaceOfAnAddressTakesLonger(t *testing.T) {
 			t.Fatalf("place %d: %+v after %+v", i, v, last)
 		}
 		last, interval = v, v.Delay-last.Delay
-		if retry := l.present(&keptToken{tid: place.tid, pending: Pending{Since: l.now}}, addr, 0, false); retry != v {
+		if retry := l.present(&storedToken{tid: place.tid, pending: Pending{Since: l.now}}, addr, 0, false); retry != v {
 			t.Fatalf("place %d without its token: %+v, was %+v", i, retry, v)
 		}
 		for range 2 { // a solution is credited once
@@ -216,7 +216,7 @@ func TestEachFurtherPlaceOfAnAddressTakesLonger(t *testing.T) {
 }
 
 // With several edges, an address can be delayed while its network still has free places.
-func TestDelayedFreePlaceNeedsNoPatience(t *testing.T) {
+func TestDelayedFreePlaceWaitsOnlyItsDelay(t *testing.T) {
 	v := Decide(Facts{Delay: time.Second}, Limits{Free: FreePlaces})
 	if !v.Open || v.Wait != time.Second || v.Work {
 		t.Errorf("%+v", v)
@@ -226,14 +226,14 @@ func TestDelayedFreePlaceNeedsNoPatience(t *testing.T) {
 func TestDelayedPlaceCountsAtAnotherAddress(t *testing.T) {
 	t.Parallel()
 	l := newFilterSim(1)
-	var places []keptToken
+	var places []storedToken
 	for range 100 {
 		places = append(places, l.newToken())
 		l.present(&places[len(places)-1], netip.MustParseAddr("192.0.2.1"), 0, false)
 	}
 	for _, i := range []int{50, 99} { // due within the lobby, and unbooked
 		if v := l.present(&places[i], netip.MustParseAddr("198.51.100.1"), 0, false); v.By != "free" {
-			t.Errorf("place %d at home: %+v", i, v)
+			t.Errorf("place %d from another network: got %+v, want it free", i, v)
 		}
 	}
 }
@@ -291,9 +291,9 @@ func TestQuietPlacesOfAnAddressAreLimited(t *testing.T) {
 		}
 	}
 	if got != FreePlaces+19 {
-		t.Errorf("%d places skip the filter", got)
+		t.Errorf("%d places skipped the filter, want FreePlaces+19", got)
 	}
 	if !n.QuietAllowed(opening, Booking{Address: netip.MustParseAddr("192.0.2.2")}) {
-		t.Error("a neighbour is limited")
+		t.Error("another address of the network is limited")
 	}
 }

@@ -72,11 +72,11 @@ func TestNetworksForgetAfterAnHour(t *testing.T) {
 
 	n.Forget(opening.Add(2*time.Hour - time.Second))
 	if n.used.Len() != 1 {
-		t.Error("a network was forgotten before its hour was over")
+		t.Error("a network was removed before its hour had passed")
 	}
 	n.Forget(opening.Add(2 * time.Hour))
 	if n.used.Len() != 0 {
-		t.Error("a network is remembered for longer than an hour after its last place")
+		t.Error("a network was not removed after its hour")
 	}
 }
 
@@ -94,7 +94,7 @@ func TestNetworksLargest(t *testing.T) {
 	}
 	two.Add(opening, netip.MustParseAddr("198.51.100.200"))
 	if other := two.Largest(opening, 20); len(other) != 1 || other[0].Ref != got[0].Ref || other[0].Prefix != 24 {
-		t.Errorf("another edge has %+v for %+v", other, got[0])
+		t.Errorf("another edge reports %+v, want the same reference as %+v", other, got[0])
 	}
 	if rest := one.Largest(opening.Add(time.Hour), 20); len(rest) != 0 {
 		t.Errorf("after an hour: %+v", rest)
@@ -112,7 +112,7 @@ func TestLocal(t *testing.T) {
 		}
 	}
 	if !Local(netip.Addr{}) {
-		t.Error("an unknown address counts")
+		t.Error("Local(zero address) = false, want true")
 	}
 }
 
@@ -134,7 +134,7 @@ func TestNetworksMemory(t *testing.T) {
 		t.Errorf("%d networks take %d bytes", n.used.Len(), grown)
 	}
 	if n.used.Len() != networksMax {
-		t.Errorf("%d networks are remembered", n.used.Len())
+		t.Errorf("got %d networks, want networksMax", n.used.Len())
 	}
 }
 

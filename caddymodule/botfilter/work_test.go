@@ -90,7 +90,7 @@ func TestWorkIsInTheFormatOfAltcha(t *testing.T) {
 		t.Errorf("got  %s\nwant %s", got, ourChallenge)
 	}
 	if !first.check(opening, payload(ourChallenge, ourSolution)) {
-		t.Error("the library's solution does not count")
+		t.Error("the library's solution was rejected")
 	}
 	if got := solve(t, libraryChallenge); got != librarySolution {
 		t.Errorf("the library's challenge: got  %s\nwant %s", got, librarySolution)
@@ -109,7 +109,7 @@ func TestWorkIsForOnePlace(t *testing.T) {
 		other := first
 		change(&other)
 		if other.check(opening, solved) {
-			t.Errorf("a solution counts for another %s", name)
+			t.Errorf("the solution was accepted for another %s", name)
 		}
 	}
 }
@@ -118,7 +118,7 @@ func TestWorkExpires(t *testing.T) {
 	t.Parallel()
 	late := opening.Add(9*time.Minute + 59*time.Second)
 	if first.work(late) != ourChallenge || first.work(late.Add(time.Second)) == ourChallenge {
-		t.Error("a place does not have one challenge for ten minutes")
+		t.Error("the challenge does not change after exactly ten minutes")
 	}
 	solved := payload(ourChallenge, ourSolution)
 	for after, want := range map[time.Duration]bool{
@@ -133,20 +133,20 @@ func TestWorkExpires(t *testing.T) {
 func TestWorkRejectsGuessedSolutions(t *testing.T) {
 	t.Parallel()
 	for name, wrong := range map[string]string{
-		"nothing":                      "",
-		"no base64":                    "{}",
-		"no JSON":                      base64.StdEncoding.EncodeToString([]byte("{")),
-		"null":                         base64.StdEncoding.EncodeToString([]byte("null")),
-		"no solution":                  payload(ourChallenge, "null"),
-		"another counter":              payload(ourChallenge, strings.Replace(ourSolution, ":4,", ":5,", 1)),
-		"a negative counter":           payload(ourChallenge, strings.Replace(ourSolution, ":4,", ":-4,", 1)),
-		"a guessed counter":            payload(ourChallenge, `{"counter":4,"derivedKey":"723fb588"}`),
-		"a later end":                  payload(strings.Replace(ourChallenge, "1796120400", "1796120401", 1), ourSolution),
-		"a challenge of the visitor's": payload(libraryChallenge, librarySolution),
-		"something endless":            payload(ourChallenge, ourSolution+strings.Repeat(" ", payloadMax)),
+		"nothing":             "",
+		"no base64":           "{}",
+		"no JSON":             base64.StdEncoding.EncodeToString([]byte("{")),
+		"null":                base64.StdEncoding.EncodeToString([]byte("null")),
+		"no solution":         payload(ourChallenge, "null"),
+		"another counter":     payload(ourChallenge, strings.Replace(ourSolution, ":4,", ":5,", 1)),
+		"a negative counter":  payload(ourChallenge, strings.Replace(ourSolution, ":4,", ":-4,", 1)),
+		"a guessed counter":   payload(ourChallenge, `{"counter":4,"derivedKey":"723fb588"}`),
+		"a later expiry":      payload(strings.Replace(ourChallenge, "1796120400", "1796120401", 1), ourSolution),
+		"a foreign challenge": payload(libraryChallenge, librarySolution),
+		"oversized payload":   payload(ourChallenge, ourSolution+strings.Repeat(" ", payloadMax)),
 	} {
 		if first.check(opening, wrong) {
-			t.Errorf("%s: counts", name)
+			t.Errorf("%s: accepted", name)
 		}
 	}
 }

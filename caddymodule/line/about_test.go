@@ -18,6 +18,6 @@ func TestEventPointerIsStableUntilChange(t *testing.T) {
 		t.Errorf("an event with an image: %+v", k.Event())
 	}
 	if k.setEvent(room.About{}); k.Event() != nil {
-		t.Errorf("an owner that names no event: %+v", k.Event())
+		t.Errorf("after clearing the event: got %+v, want nil", k.Event())
 	}
 }

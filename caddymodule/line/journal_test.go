@@ -20,7 +20,7 @@ func TestLockOfDeadProcessIsTakenOver(t *testing.T) {
 	soon, cancel := context.WithTimeout(t.Context(), 300*time.Millisecond)
 	defer cancel()
 	if err := second.lock(soon, func() {}); err == nil {
-		t.Fatal("the lock of a living process was taken")
+		t.Fatal("the lock of a running process was taken over")
 	}
 	first.ownerFile.Close() // simulates a kill: the flock is released, while the storage lock still looks fresh
 	later, cancel := context.WithTimeout(t.Context(), time.Minute)

@@ -28,7 +28,7 @@ func TestP99MatchesSortedSamples(t *testing.T) {
 			t.Fatalf("p99 = %v for %d samples, want %v", got, len(took), want)
 		}
 		if got := l.p99(now.Add(6 * time.Second)); got != 0 {
-			t.Fatalf("%v six seconds later", got)
+			t.Fatalf("p99 after six seconds = %v, want 0", got)
 		}
 	})
 }

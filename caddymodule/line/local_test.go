@@ -22,7 +22,7 @@ func TestSupplyDoesNotTakeOwnerLock(t *testing.T) {
 	select {
 	case s := <-got:
 		if s == nil || s.Left != 7 {
-			t.Errorf("told %+v", s)
+			t.Errorf("supply = %+v, want 7 left", s)
 		}
 	case <-time.After(10 * time.Second):
 		t.Error("supply blocked on the owner's lock")

@@ -24,7 +24,7 @@ func TestLastingLoggersFollowReload(t *testing.T) {
 		for _, entry := range all {
 			if fields := entry.ContextMap(); fields["room"] != "demo" || fields["n"] != int64(1) ||
 				entry.LoggerName != "waiting_room" {
-				t.Errorf("%s of %q has %v", entry.Message, entry.LoggerName, fields)
+				t.Errorf("entry %s of logger %q has the fields %v", entry.Message, entry.LoggerName, fields)
 			}
 		}
 	}

@@ -17,11 +17,11 @@ func TestUnsettledPlacesExpire(t *testing.T) {
 	for after, want := range map[time.Duration]int64{4 * time.Minute: 9, 11 * time.Minute: 8,
 		12 * time.Minute: 6, time.Hour: 0} {
 		if n := o.count(now.Add(after)); n != want {
-			t.Errorf("after %v: %d are open, want %d", after, n, want)
+			t.Errorf("after %v: count = %d, want %d", after, n, want)
 		}
 	}
 	o.add(now.Add(11*time.Minute), 3) // reuses the first minute's slot
 	if n := o.count(now.Add(11 * time.Minute)); n != 11 {
-		t.Errorf("%d are open, want 11", n)
+		t.Errorf("count = %d, want 11", n)
 	}
 }

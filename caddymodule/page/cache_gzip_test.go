@@ -7,13 +7,13 @@ import (
 	"testing"
 )
 
-func TestGzipIsThePageOfRender(t *testing.T) {
+func TestGzipMatchesRender(t *testing.T) {
 	t.Parallel()
 	p, d := newPage(t), queued()
 	var b bytes.Buffer
 	for _, d.Lang = range []string{"en", "ja"} {
 		if p.Gzip(&b, d) || b.Len() > 0 {
-			t.Fatalf("%s: compressed for its first visitor", d.Lang)
+			t.Fatalf("%s: Gzip succeeded before the page was cached", d.Lang)
 		}
 		for _, d.NextPollMs = range []int64{4321, 0, 1 << 62} {
 			want := render(t, p, d)
@@ -31,6 +31,6 @@ func TestGzipIsThePageOfRender(t *testing.T) {
 	}
 	d.Slow, d.Reference = true, "ABCD-0001"
 	if render(t, p, d); p.Gzip(&b, d) {
-		t.Error("a page with a reference was compressed without it")
+		t.Error("Gzip served a page with a per-visitor reference")
 	}
 }

@@ -9,12 +9,12 @@ import (
 	"testing"
 )
 
-// fresh renders a page without the cache.
-func fresh(t *testing.T, p *Page, d Data) string {
+// renderUncached renders a page without the cache.
+func renderUncached(t *testing.T, p *Page, d Data) string {
 	t.Helper()
-	anew := *p
-	anew.rendered = nil
-	return render(t, &anew, d)
+	uncached := *p
+	uncached.rendered = nil
+	return render(t, &uncached, d)
 }
 
 // The pages are rendered in an order in which a field missing from the cache key would show another visitor's data.
@@ -50,17 +50,17 @@ func TestCachedPagesMatchUncached(t *testing.T) {
 				d := base
 				d.Lang, d.State = lang, state
 				change(&d)
-				want := fresh(t, p, d)
+				want := renderUncached(t, p, d)
 				for range 2 {
 					if got := render(t, p, d); got != want {
-						t.Fatalf("%s %q, change %d: what is kept differs from what is rendered anew:\n%s\n%s", lang, state, i, got, want)
+						t.Fatalf("%s %q, change %d: the cached page differs from the uncached one:\n%s\n%s", lang, state, i, got, want)
 					}
 				}
 			}
 		}
 	}
 	if n := p.rendered.Len(); n < 50 || n > cachedPagesMax {
-		t.Errorf("%d pages are kept", n)
+		t.Errorf("the cache has %d pages, want 50 to cachedPagesMax", n)
 	}
 }
 
@@ -72,16 +72,16 @@ func TestCacheCannotBePoisoned(t *testing.T) {
 	for _, mark := range []string{strconv.Itoa(firstPollPlaceholder), referencePlaceholder, referencePlaceholder} {
 		d.Return = "/buy?seat=" + mark
 		for range 2 {
-			if got := render(t, p, d); got != fresh(t, p, d) {
-				t.Errorf("the mark %s in a path changes the page", mark)
+			if got := render(t, p, d); got != renderUncached(t, p, d) {
+				t.Errorf("the placeholder %s in a path corrupts the cached page", mark)
 			}
 		}
 		d.Slow = true
 	}
 	d.Return = "/" + strings.Repeat("a", 2*cachedReturnMax)
 	before := p.rendered.Len()
-	if got := render(t, p, d); got != fresh(t, p, d) || p.rendered.Len() != before {
-		t.Error("a page with a long path is kept, or wrong")
+	if got := render(t, p, d); got != renderUncached(t, p, d) || p.rendered.Len() != before {
+		t.Error("a page with a long return path was cached or rendered incorrectly")
 	}
 }
 
@@ -108,7 +108,7 @@ func TestWaitsShareCacheEntryOnlyIfDisplayedAlike(t *testing.T) {
 	l := locale{"wait_unknown": "?", "wait_short": "soon", "wait_hours": "{n} h", "wait_band": "{a} to {b} min"}
 	for s := range int64(4 * 3600) {
 		if shared, alike := roundWait(s) == roundWait(s-1), l.wait(s) == l.wait(s-1); shared != alike {
-			t.Fatalf("%d s read %q, one less %q; they share a sheet: %v", s, l.wait(s), l.wait(s-1), shared)
+			t.Fatalf("%d s is shown as %q, a second less as %q; shared cache entry: %v", s, l.wait(s), l.wait(s-1), shared)
 		}
 	}
 }

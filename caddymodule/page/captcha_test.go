@@ -28,7 +28,7 @@ func TestOnlyCaptchaExtendsCSP(t *testing.T) {
 	for _, script := range []string{"", "/api.js", "https://", "javascript:alert(1)",
 		"https://a.example;script-src *", "https://a b/"} {
 		if got := (&Data{Captcha: &Captcha{Provider: "turnstile", Script: script}}).CSP(); got != CSP {
-			t.Errorf("the script %q gives the policy %q", script, got)
+			t.Errorf("script %q: policy = %q, want the default", script, got)
 		}
 	}
 }

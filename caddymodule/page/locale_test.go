@@ -67,7 +67,7 @@ func TestRoundCount(t *testing.T) {
 	t.Parallel()
 	for n, want := range map[int64]int64{0: 0, 199: 199, 201: 200, 1234: 1230, 2999: 2900, 12345: 12300, 812004: 810000} {
 		if got := roundCount(n); got != want {
-			t.Errorf("roughly(%d) = %d, want %d", n, got, want)
+			t.Errorf("roundCount(%d) = %d, want %d", n, got, want)
 		}
 	}
 }

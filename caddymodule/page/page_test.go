@@ -68,7 +68,7 @@ func TestRenderEveryStateInEveryLanguage(t *testing.T) {
 			html := render(t, p, d)
 			visible := regexp.MustCompile(`(?s)<script type="application/json".*?</script>`).ReplaceAllString(html, "")
 			if found := leftover.FindString(visible); found != "" {
-				t.Errorf("%s, state %q: the page still holds %q", lang, state, found)
+				t.Errorf("%s, state %q: the page has the unexpanded placeholder %q", lang, state, found)
 			}
 			if !strings.Contains(html, `lang="`+lang+`" dir="`+p.locales[lang]["dir"]+`"`) {
 				t.Errorf("%s, state %q: wrong lang or dir", lang, state)
@@ -97,7 +97,7 @@ func TestReturnIsALocalPath(t *testing.T) {
 		d := queued()
 		d.Return = text
 		if html := render(t, newPage(t), d); strings.Contains(html, "evil") || !strings.Contains(html, `"return":"/"`) {
-			t.Errorf("%q was taken as a place to return to", text)
+			t.Errorf("%q was accepted as the return path", text)
 		}
 	}
 }
@@ -107,7 +107,7 @@ func TestVisitorInputIsEscaped(t *testing.T) {
 	d := queued()
 	d.RoomTitle, d.Return = `</title><script>alert(1)</script>`, `/"><script>alert(2)</script>`
 	if html := render(t, newPage(t), d); strings.Contains(html, "<script>alert") {
-		t.Error("markup came through")
+		t.Error("markup was not escaped")
 	}
 }
 
@@ -120,14 +120,14 @@ func TestWorksUnderCSP(t *testing.T) {
 	for _, bad := range []string{`\son[a-z]+=`, `\sstyle=`, `<style`, `javascript:`, `<script(?: type="module")?>`,
 		`(?:src|href|action)="(?:https?:)?//`} {
 		if found := regexp.MustCompile(bad).FindString(html); found != "" {
-			t.Errorf("the page holds %q", found)
+			t.Errorf("the page contains %q, which the CSP blocks", found)
 		}
 	}
 	for name := range assetTypes {
 		body, _, _, _, _ := p.Asset(name)
 		text := strings.ReplaceAll(string(body), "http://www.w3.org/2000/svg", "")
 		if strings.Contains(text, "://") || strings.Contains(text, "innerHTML") || strings.Contains(text, "eval(") {
-			t.Errorf("%s reaches outside or writes markup", name)
+			t.Errorf("%s uses an external URL, innerHTML or eval", name)
 		}
 	}
 }
@@ -142,7 +142,7 @@ func TestRenderShowsHeldTickets(t *testing.T) {
 	}
 }
 
-func TestStaysSmallOnTheWire(t *testing.T) {
+func TestPageSizeBudget(t *testing.T) {
 	t.Parallel()
 	p := newPage(t)
 	for _, lang := range Locales {
@@ -185,7 +185,7 @@ func TestOnlyBuiltInScriptsAreMinified(t *testing.T) {
 			}
 		case verifyName:
 			if string(body) != "// checked by others\n" {
-				t.Errorf("the script that people read to check a draw is %q", body)
+				t.Errorf("the draw verification script was changed to %q", body)
 			}
 		default:
 			if filepath.Ext(name) == ".js" && (regexp.MustCompile(`(?m)^\s*/\*|\s//\s`).Match(body) ||
@@ -226,7 +226,7 @@ func TestAssets(t *testing.T) {
 			t.Fatal(err)
 		}
 		if back, err := io.ReadAll(r); err != nil || !bytes.Equal(back, body) {
-			t.Errorf("%s does not unpack to itself: %v", name, err)
+			t.Errorf("%s: the gzip variant differs from the body: %v", name, err)
 		}
 	}
 	for _, name := range []string{"", "page.html", "../page.go", "locales/en.json", "/etc/passwd"} {
@@ -258,8 +258,7 @@ func TestOverrideDirectory(t *testing.T) {
 	if body, _, _, _, _ := p.Asset("brand.css"); string(body) != ":root{--accent:green}" {
 		t.Errorf("brand.css is %q", body)
 	}
-	// A later version of ours brings new texts: an operator's file without them falls back to nothing worse than the key's
-	// default.
+	// Texts that the operator's file lacks fall back to the built-in ones.
 	if html := render(t, p, queued()); !strings.Contains(html, "Nearly there") {
 		t.Error("the operator's text is not shown")
 	}
@@ -317,11 +316,11 @@ func TestCountdownAndDrawStatusWithoutScripts(t *testing.T) {
 	}{
 		{"announced", Data{State: "announced", BeginsS: 700}, []string{"The lobby opens in", "10–15 min"},
 			[]string{`action="/r/leave"`, "The draw</dt>"}},
-		{"nobody yet", Data{State: "lobby-new", BeginsS: 90},
+		{"not joined", Data{State: "lobby-new", BeginsS: 90},
 			[]string{"Opens in", "1–2 min", `action="/r/join"`, "Coming early is no advantage"}, []string{`action="/r/leave"`}},
-		{"told", Data{State: "lobby", BeginsS: 90, InDraw: true}, []string{"Opens in", "You’re in</dd>"},
+		{"confirmed", Data{State: "lobby", BeginsS: 90, InDraw: true}, []string{"Opens in", "You’re in</dd>"},
 			[]string{"Confirming</dd>"}},
-		{"not told yet", Data{State: "lobby", BeginsS: 90}, []string{"Confirming</dd>"}, []string{"You’re in</dd>"}},
+		{"unconfirmed", Data{State: "lobby", BeginsS: 90}, []string{"Confirming</dd>"}, []string{"You’re in</dd>"}},
 		{"drawing", Data{State: "drawing", BeginsS: 3, InDraw: true},
 			[]string{"Places are being drawn", "You’re in</dd>"}, nil},
 		{"drawn", Data{State: "queued", Position: 5, Drawn: true}, []string{`href="/r/receipt"`}, nil},
@@ -339,12 +338,12 @@ func TestCountdownAndDrawStatusWithoutScripts(t *testing.T) {
 		html = regexp.MustCompile(`(?s)<script type="application/json".*?</script>`).ReplaceAllString(html, "")
 		for _, want := range c.want {
 			if !strings.Contains(html, want) {
-				t.Errorf("%s: no %q", c.name, want)
+				t.Errorf("%s: the page lacks %q", c.name, want)
 			}
 		}
 		for _, absent := range c.absent {
 			if strings.Contains(html, absent) {
-				t.Errorf("%s: there is %q", c.name, absent)
+				t.Errorf("%s: the page contains %q", c.name, absent)
 			}
 		}
 	}

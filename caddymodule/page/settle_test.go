@@ -8,8 +8,8 @@ import (
 	"testing"
 )
 
-// settling lists unsettled and slow-lane places, with the text that their page shows without JavaScript.
-var settling = []struct {
+// settleCases lists unsettled and slow-lane places, with the text that their page shows without JavaScript.
+var settleCases = []struct {
 	name         string
 	data         Data
 	want, absent []string
@@ -20,11 +20,11 @@ var settling = []struct {
 		[]string{"refreshes every", "Sign in", `id="keep">`}},
 	{"the last seconds", Data{State: "queued", Position: 12, Settle: "wait", NoJSRefreshSeconds: 30},
 		[]string{"ready in 5 seconds", `content="5;url=`}, nil},
-	{"wait by hand", Data{State: "queued", Position: 12, Return: "/buy?refresh=0", Settle: "wait",
+	{"wait without auto-refresh", Data{State: "queued", Position: 12, Return: "/buy?refresh=0", Settle: "wait",
 		SettleWaitS: 45, NoJSRefreshSeconds: 30},
 		[]string{"Your place will be ready in 45 seconds.<", "Auto-refresh is off", "Check now"},
 		[]string{"http-equiv", "continues by itself"}},
-	{"wait at the turn", Data{State: "eligible", Position: 1, Settle: "wait", SettleWaitS: 9, NoJSRefreshSeconds: 5},
+	{"wait when eligible", Data{State: "eligible", Position: 1, Settle: "wait", SettleWaitS: 9, NoJSRefreshSeconds: 5},
 		[]string{"You’re in line<", "ready in 10 seconds"}, []string{`action="/r/claim"`}},
 	{"wait in the lobby", Data{State: "lobby", BeginsS: 600, Settle: "wait", SettleWaitS: 45, NoJSRefreshSeconds: 30},
 		[]string{"The sale opens soon<", "ready in 45 seconds", "Confirming<"}, nil},
@@ -43,7 +43,7 @@ var settling = []struct {
 			`<a class="primary" href="/login?return=%2Fbuy">Sign in</a>`, "Opens in",
 			`"sign_in":"/login?return=%2Fbuy"`},
 		[]string{`<form`, "http-equiv", "by itself", "Check now", "The draw"}},
-	{"sign in at the turn", Data{State: "eligible", Position: 1, Bound: true, Settle: "sign-in", SignIn: "/login"},
+	{"sign in when eligible", Data{State: "eligible", Position: 1, Bound: true, Settle: "sign-in", SignIn: "/login"},
 		[]string{"Sign in to join<"}, []string{`<form method="post"`, "JavaScript", "People ahead"}},
 	{"an account that is too new", Data{State: "lobby-new", Settle: "sign-in", SignIn: "/login", TooNew: true},
 		[]string{"Sign in to join<", "Your account is too new", `href="/login">Sign in<`},
@@ -52,7 +52,7 @@ var settling = []struct {
 		[]string{"The line isn’t open yet<", `href="/login">Sign in<`}, nil},
 	{"the end where accounts are needed", Data{State: "ended", Settle: "sign-in", SignIn: "/login"},
 		[]string{"This sale has ended<"}, []string{"Sign in to join"}},
-	{"back from inside", Data{State: "queued", Position: 12, TurnOver: true},
+	{"turn over", Data{State: "queued", Position: 12, TurnOver: true},
 		[]string{"You’re in line<", "Your time in the shop ran out"}, nil},
 	{"slow", Data{State: "queued", Position: 12, Slow: true, Reference: "ABCD-1234", NoJSRefreshSeconds: 30},
 		[]string{"joined from your network", "access code", "mobile data", "<code>ABCD-1234</code>", `id="keep">`},
@@ -67,7 +67,7 @@ func TestUnsettledAndSlowPlacesAreExplained(t *testing.T) {
 	t.Parallel()
 	p := newPage(t)
 	dialog := regexp.MustCompile(`(?s)<dialog.*</dialog>`)
-	for _, c := range settling {
+	for _, c := range settleCases {
 		d := c.data
 		d.Room, d.Base, d.Lang = "demo", "/r", "en"
 		if d.Return == "" {
@@ -76,12 +76,12 @@ func TestUnsettledAndSlowPlacesAreExplained(t *testing.T) {
 		html := dialog.ReplaceAllString(render(t, p, d), "")
 		for _, want := range c.want {
 			if !strings.Contains(html, want) {
-				t.Errorf("%s: no %q", c.name, want)
+				t.Errorf("%s: the page lacks %q", c.name, want)
 			}
 		}
 		for _, absent := range c.absent {
 			if strings.Contains(html, absent) {
-				t.Errorf("%s: there is %q", c.name, absent)
+				t.Errorf("%s: the page contains %q", c.name, absent)
 			}
 		}
 	}
@@ -103,7 +103,7 @@ func TestOlderTemplatesShowUnsettledPlaces(t *testing.T) {
 	wait := Data{Return: "/buy", State: "queued", Position: 3, Settle: "wait", SettleWaitS: 45, NoJSRefreshSeconds: 30}
 	if html := render(t, p, wait); !strings.Contains(html, `content="45;url=/buy"`) ||
 		!strings.Contains(html, "ready in 45 seconds") {
-		t.Errorf("a place that waits: %s", html)
+		t.Errorf("waiting place: %s", html)
 	}
 	in := Data{Return: "/buy", State: "queued", Position: 3, Settle: "sign-in", SignIn: "/login", NoJSRefreshSeconds: 30}
 	if html := render(t, p, in); !strings.Contains(html, "Sign in to join") ||

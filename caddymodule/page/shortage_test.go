@@ -17,7 +17,7 @@ func TestShortageWarningCountsTicketsPerPlace(t *testing.T) {
 		d := queued()
 		d.Position, d.StockLeft, d.TicketsPerPlace = c.position, &left, c.perPlace
 		if got := strings.Contains(render(t, p, d), `id="honest">`); got != c.warns {
-			t.Errorf("position %d at %v tickets per place: warns is %v", c.position, c.perPlace, got)
+			t.Errorf("position %d at %v tickets per place: warning shown = %v", c.position, c.perPlace, got)
 		}
 	}
 }

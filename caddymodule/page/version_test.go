@@ -10,7 +10,7 @@ import (
 )
 
 // The HTML refers to each file with the page's version, and modules inherit it through relative imports.
-func TestFilesOfAPageAreOfOneVersion(t *testing.T) {
+func TestPageAssetsShareOneVersion(t *testing.T) {
 	t.Parallel()
 	p := newPage(t)
 	d := queued()
@@ -20,12 +20,12 @@ func TestFilesOfAPageAreOfOneVersion(t *testing.T) {
 	}
 	named := regexp.MustCompile(`/assets/([^"]*)`).FindAllStringSubmatch(render(t, p, d)+frame.String(), -1)
 	if len(named) < 12 {
-		t.Errorf("%d files are named", len(named))
+		t.Errorf("the pages refer to %d assets, want at least 12", len(named))
 	}
 	for _, m := range named {
 		version, name, _ := strings.Cut(m[1], "/")
 		if _, _, _, _, ok := p.Asset(name); !ok || version != p.Version() {
-			t.Errorf("%s: the version is %s", m[1], p.Version())
+			t.Errorf("%s: want an existing asset of version %s", m[1], p.Version())
 		}
 	}
 	for name := range p.assets {
@@ -45,7 +45,7 @@ func TestFilesOfAPageAreOfOneVersion(t *testing.T) {
 		t.Fatal(err)
 	}
 	if own.Version() == p.Version() || newPage(t).Version() != p.Version() {
-		t.Error("the version is not that of the files")
+		t.Error("Version does not depend on exactly the assets' content")
 	}
 }
 
@@ -63,7 +63,7 @@ func TestOldBrowsers(t *testing.T) {
 			t.Errorf("%s has %q", name, found)
 		}
 		if found := older.Find(body); name == "watch.js" && found != nil {
-			t.Errorf("%s is for browsers that are older still, and has %q", name, found)
+			t.Errorf("%s must use ES5 only, but contains %q", name, found)
 		}
 	}
 }
@@ -73,7 +73,7 @@ func TestOwnScriptIsNotWatched(t *testing.T) {
 	t.Parallel()
 	if html := render(t, newPage(t), queued()); !strings.Contains(html, "/watch.js") ||
 		!strings.Contains(html, `"again_s":30`) {
-		t.Error("nothing watches the page")
+		t.Error("the page does not load watch.js")
 	}
 	dir := t.TempDir()
 	if err := os.WriteFile(filepath.Join(dir, "page.js"), []byte("document.title = 'Soon';"), 0o600); err != nil {
@@ -84,12 +84,12 @@ func TestOwnScriptIsNotWatched(t *testing.T) {
 		t.Fatal(err)
 	}
 	if strings.Contains(render(t, p, queued()), "/watch.js") {
-		t.Error("an operator's own script is watched")
+		t.Error("a page with a custom page.js loads watch.js")
 	}
 	if why := Unused(dir); why != "" {
 		t.Errorf("a directory with page.js is not used: %s", why)
 	}
 	if Unused(filepath.Join(dir, "nowhere")) == "" || Unused(t.TempDir()) == "" {
-		t.Error("a directory that is missing, or empty, is used")
+		t.Error("Unused does not report a missing or empty directory")
 	}
 }

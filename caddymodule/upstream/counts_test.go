@@ -21,7 +21,7 @@ func TestCountsSumSegmentsBySection(t *testing.T) {
 	}
 	c.recordAvailability("e", []byte(`{"state":"closed",`+head[1:]+`{"section":"A","free":1}]}`), time.Now())
 	if got := left("e"); got != nil || c.Left("e") != nil {
-		t.Errorf("of a sale that has ended: %v", got)
+		t.Errorf("closed sale: got %v, want nil", got)
 	}
 	c.recordAvailability("k", []byte(head+`],"categories":[{"category":"I","free":2},{"category":"II","free":0}]}`), time.Now())
 	if _, got := c.Parts("k"); len(got) != 2 || got[0] != (Left{"I", 2}) || got[1] != (Left{"II", 0}) {
@@ -30,7 +30,7 @@ func TestCountsSumSegmentsBySection(t *testing.T) {
 	c.recordAvailability("k", []byte(head+`],"categories":[`+strings.Repeat(`{"category":"I","free":2},`,
 		sectionsMax)+`{"category":"II","free":0}]}`), time.Now())
 	if _, got := c.Parts("k"); len(got) != sectionsMax {
-		t.Errorf("%d categories are kept, at most %d", len(got), sectionsMax)
+		t.Errorf("got %d categories, want %d", len(got), sectionsMax)
 	}
 	c.recordAvailability("h", []byte(`{"totals":{"free":1,"held":5},"segments":[{"section":"A","held":2},{"section":"A","held":3}],
 		"categories":[{"category":"I"}],"held_by_category":{"I":5}}`), time.Now())
@@ -38,7 +38,7 @@ func TestCountsSumSegmentsBySection(t *testing.T) {
 		t.Errorf("held: %+v, by section %v, by category %v", c.Supply("h"), sections, categories)
 	}
 	if got := left("another"); got != nil {
-		t.Errorf("an event that is not known: %v", got)
+		t.Errorf("unknown event: got %v, want nil", got)
 	}
 	many := make([]string, sectionsMax+50)
 	for i := range many {
@@ -46,10 +46,10 @@ func TestCountsSumSegmentsBySection(t *testing.T) {
 	}
 	c.recordAvailability("e", []byte(head+strings.Join(many, ",")+"]}"), time.Now())
 	if got := left("e"); len(got) != sectionsMax {
-		t.Errorf("%d sections are kept, at most %d", len(got), sectionsMax)
+		t.Errorf("got %d sections, want %d", len(got), sectionsMax)
 	}
 	c.recordAvailability("e", []byte(head+"]}"), time.Now().Add(-2*supplyTTL))
 	if got := left("e"); got != nil {
-		t.Errorf("what is too old: %v", got)
+		t.Errorf("expired counts: got %v, want nil", got)
 	}
 }

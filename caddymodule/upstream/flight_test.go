@@ -19,14 +19,14 @@ import (
 // Concurrent requests share one upstream call, whether it succeeds, fails, is truncated or outlasts the TTL.
 func TestConcurrentRequestsAreCoalesced(t *testing.T) {
 	t.Parallel()
-	const crowd = 30
+	const clients = 30
 	var started atomic.Int64
-	var say string
-	var came sync.WaitGroup
+	var upstream string
+	var arrived sync.WaitGroup
 	stockd := caddyhttp.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) error {
 		started.Add(1)
-		came.Wait() // until all requests have arrived
-		switch say {
+		arrived.Wait() // until all requests have arrived
+		switch upstream {
 		case "404":
 			w.WriteHeader(http.StatusNotFound)
 		case "503":
@@ -35,7 +35,7 @@ func TestConcurrentRequestsAreCoalesced(t *testing.T) {
 			panic(http.ErrAbortHandler)
 		default:
 			w.Header().Set("Content-Type", "application/json")
-			fmt.Fprintf(w, `{"totals":{"free":%s}}`, say)
+			fmt.Fprintf(w, `{"totals":{"free":%s}}`, upstream)
 		}
 		return nil
 	})
@@ -48,7 +48,7 @@ func TestConcurrentRequestsAreCoalesced(t *testing.T) {
 	if err := c.Paths.Provision(caddy.Context{}); err != nil {
 		t.Fatal(err)
 	}
-	ask := func(event string) (string, http.Header) {
+	get := func(event string) (string, http.Header) {
 		w := httptest.NewRecorder()
 		w.Header().Set("Strict-Transport-Security", "max-age=1")
 		ctx := context.WithValue(t.Context(), caddy.ReplacerCtxKey, caddy.NewReplacer())
@@ -60,37 +60,37 @@ func TestConcurrentRequestsAreCoalesced(t *testing.T) {
 		}
 		return fmt.Sprint(w.Code, " ", w.Header().Get("Wr-Stale"), " ", w.Body), w.Header()
 	}
-	for _, is := range []struct{ event, say, want string }{
+	for _, tc := range []struct{ event, upstream, want string }{
 		{"arena", "7", `200  {"totals":{"free":7}}`}, {"none", "404", "404  "},
 		{"arena", "503", `200 1 {"totals":{"free":7}}`},
 		{"hall", "503", "503  "}, {"arena", "cut", `200 1 {"totals":{"free":7}}`}, {"hall", "cut", "502  "},
 	} {
-		say = is.say
+		upstream = tc.upstream
 		started.Store(0)
-		came.Add(1)
+		arrived.Add(1)
 		var g sync.WaitGroup
-		for range crowd {
+		for range clients {
 			g.Go(func() {
-				got, header := ask(is.event)
-				if got != is.want {
-					t.Errorf("stockd says %s of %s: somebody is told %s, want %s", is.say, is.event, got, is.want)
+				got, header := get(tc.event)
+				if got != tc.want {
+					t.Errorf("upstream %s for %s: got %s, want %s", tc.upstream, tc.event, got, tc.want)
 				}
 				if header.Get("Strict-Transport-Security") == "" {
 					t.Error("the site's own header is lost")
 				}
 			})
 		}
-		for aboard := 0; aboard < crowd; runtime.Gosched() {
+		for waiters := 0; waiters < clients; runtime.Gosched() {
 			cache.flights.mu.Lock()
-			if call := cache.flights.all["/v1/events/"+is.event+"/availability?"]; call != nil {
-				aboard = call.waiters
+			if call := cache.flights.all["/v1/events/"+tc.event+"/availability?"]; call != nil {
+				waiters = call.waiters
 			}
 			cache.flights.mu.Unlock()
 		}
-		came.Done()
+		arrived.Done()
 		g.Wait()
 		if n := started.Load(); n != 1 {
-			t.Errorf("stockd says %s of %s: a crowd costs %d requests", is.say, is.event, n)
+			t.Errorf("upstream %s for %s: got %d upstream requests, want 1", tc.upstream, tc.event, n)
 		}
 	}
 }

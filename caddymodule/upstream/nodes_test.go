@@ -15,15 +15,15 @@ func TestPlaceholderValueIsNotReadAsPath(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Setenv("SOME_KEY", key)
-	t.Setenv("SOME_FOLDER", filepath.Dir(path))
-	for _, value := range []string{path, "{file." + path + "}", "{env.SOME_KEY}", "{env.SOME_FOLDER}/key"} {
+	t.Setenv("SOME_DIR", filepath.Dir(path))
+	for _, value := range []string{path, "{file." + path + "}", "{env.SOME_KEY}", "{env.SOME_DIR}/key"} {
 		if text, err := Secret(value); err != nil || strings.TrimSpace(text) != key {
 			t.Errorf("%s: %q, %v", value, text, err)
 		}
 	}
 	for _, value := range []string{"{file." + path + ".not}", path + ".not", "{env.NO_SUCH_KEY}", ""} {
 		if text, err := Secret(value); err == nil {
-			t.Errorf("%s: %q, and no error", value, text)
+			t.Errorf("Secret(%s) = %q, want an error", value, text)
 		}
 	}
 }

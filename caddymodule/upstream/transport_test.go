@@ -50,8 +50,8 @@ func TestTransportDropsForgedVisitorHeaders(t *testing.T) {
 			t.Fatal(err)
 		}
 		resp.Body.Close()
-		if heard := resp.Header.Get("Heard"); heard != want {
-			t.Errorf("the node hears %q, want %q", heard, want)
+		if got := resp.Header.Get("Heard"); got != want {
+			t.Errorf("the node received %q, want %q", got, want)
 		}
 	}
 }
