@@ -16,9 +16,9 @@ import (
 
 const exportRows = 1_000_000
 
-// filled returns a ledger with a million postings and nothing else. It inserts them without triggers, because only
-// reading matters.
-func filled(b *testing.B) *ledger.DB {
+// ledgerWithPostings returns a ledger with a million postings and nothing else. It inserts them without triggers,
+// because only reading matters.
+func ledgerWithPostings(b *testing.B) *ledger.DB {
 	b.Helper()
 	database := testkit.Database(b, "million", func(ctx context.Context, dsn string) error {
 		if _, err := ledger.Migrate(ctx, dsn); err != nil {
@@ -53,13 +53,13 @@ func filled(b *testing.B) *ledger.DB {
 	return db
 }
 
-// peak returns the most memory that this process has ever used, in MiB.
-func peak(b *testing.B) float64 {
+// peakMemory returns the peak resident set size of this process in MiB.
+func peakMemory(b *testing.B) float64 {
 	b.Helper()
 	text, err := os.ReadFile("/proc/self/status")
 	m := regexp.MustCompile(`VmHWM:\s+(\d+) kB`).FindSubmatch(text)
 	if err != nil || m == nil {
-		b.Skip("this system does not say how much memory a process had")
+		b.Skip("this system does not report peak memory use")
 	}
 	kb, err := strconv.ParseFloat(string(m[1]), 64)
 	if err != nil {
@@ -72,7 +72,7 @@ func peak(b *testing.B) float64 {
 func BenchmarkExport(b *testing.B) {
 	for _, format := range []string{"csv", "jsonl", "xlsx"} {
 		b.Run(format, func(b *testing.B) {
-			desk := finance.New(filled(b))
+			service := finance.New(ledgerWithPostings(b))
 			seconds, mib := 3.0, 64.0
 			if format == "xlsx" {
 				seconds, mib = 60, 128
@@ -80,7 +80,7 @@ func BenchmarkExport(b *testing.B) {
 			var took time.Duration
 			for b.Loop() {
 				began := time.Now()
-				n, err := desk.Export(b.Context(), finance.ExportOptions{Kind: "transfers", Format: format}, io.Discard)
+				n, err := service.Export(b.Context(), finance.ExportOptions{Kind: "transfers", Format: format}, io.Discard)
 				if err != nil || n != exportRows {
 					b.Fatalf("%d rows, %v", n, err)
 				}
@@ -89,8 +89,8 @@ func BenchmarkExport(b *testing.B) {
 			each := took.Seconds() / float64(b.N)
 			b.ReportMetric(each, "s/million")
 			b.ReportMetric(each/seconds, "of_bound")
-			b.ReportMetric(peak(b), "peak_MiB")
-			b.ReportMetric(peak(b)/mib, "of_memory")
+			b.ReportMetric(peakMemory(b), "peak_MiB")
+			b.ReportMetric(peakMemory(b)/mib, "of_memory")
 		})
 	}
 }

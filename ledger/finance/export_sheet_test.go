@@ -58,8 +58,8 @@ func TestCSVForALocale(t *testing.T) {
 	}
 }
 
-// TestTextStaysText: a spreadsheet does not read typed texts as formulas, numbers or dates.
-func TestTextStaysText(t *testing.T) {
+// Strings that a spreadsheet would read as a formula, number or date are prefixed with an apostrophe.
+func TestLocalCSVEscapesNonTextLookalikes(t *testing.T) {
 	t.Parallel()
 	s := sampleSheet(t)
 	l, err := findLocale("de")
@@ -82,8 +82,8 @@ func TestTextStaysText(t *testing.T) {
 	}
 }
 
-// TestWorkbook reads a workbook back: numbers, dates and texts keep their types, and rows beyond a sheet's end are on
-// the next one.
+// TestWorkbook checks that numbers, dates and strings keep their types, and that rows beyond the limit go to the next
+// sheet.
 func TestWorkbook(t *testing.T) {
 	t.Parallel()
 	var out bytes.Buffer

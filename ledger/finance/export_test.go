@@ -69,8 +69,7 @@ func TestRowOfJSON(t *testing.T) {
 	}
 }
 
-// TestRowsAreReadAsTheyWere: readers of CSV and JSON get any text back unchanged, except for the apostrophe before a
-// formula.
+// TestRowsRoundTrip checks that CSV and JSON preserve any string, except that CSV prefixes formulas with an apostrophe.
 func TestRowsRoundTrip(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
@@ -83,11 +82,11 @@ func TestRowsRoundTrip(t *testing.T) {
 			want = "'" + text
 		}
 		if err != nil || len(records) != 1 || records[0][1] != want {
-			t.Fatalf("CSV gives %q (%v), want %q", records, err, want)
+			t.Fatalf("CSV round trip = %q (%v), want %q", records, err, want)
 		}
 		var object map[string]any
 		if err := json.Unmarshal(appendJSON(nil, testKind, row), &object); err != nil || object["note"] != text {
-			t.Fatalf("JSON gives %q (%v), want %q", object["note"], err, text)
+			t.Fatalf("JSON round trip = %q (%v), want %q", object["note"], err, text)
 		}
 	})
 }

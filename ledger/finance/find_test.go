@@ -21,7 +21,7 @@ func TestParseSearchKey(t *testing.T) {
 		"  ":                                       {},
 	} {
 		if got := parseSearchKey(typed); got != want {
-			t.Errorf("%q is read as %+v, want %+v", typed, got, want)
+			t.Errorf("parseSearchKey(%q) = %+v, want %+v", typed, got, want)
 		}
 	}
 }

@@ -36,7 +36,7 @@ func read(text string) (lines []finance.SettlementLine, warnings []string, err e
 		return nil, nil, err
 	}
 	if n != len(lines) {
-		return nil, nil, fmt.Errorf("%d lines were counted, and %d given", n, len(lines))
+		return nil, nil, fmt.Errorf("ReadSettlement counted %d lines but yielded %d", n, len(lines))
 	}
 	return lines, warnings, nil
 }
@@ -103,10 +103,10 @@ func TestReadsThreeDecimals(t *testing.T) {
 func TestInvalidLineRejectsWholeFile(t *testing.T) {
 	t.Parallel()
 	good := "t0,charge,pi_0,,1.00,0.10,0.90,EUR,2026-06-01\n"
-	for name, c := range map[string]struct{ text, says string }{
+	for name, c := range map[string]struct{ text, want string }{
 		"empty": {"", "the table is empty; a settlement file is an itemised report of Stripe's, or has the " +
 			"columns txn"},
-		"nothing in it":  {ownHeader, "a header and no lines"},
+		"header only":    {ownHeader, "a header and no lines"},
 		"no header":      {good, "no header with the columns"},
 		"column missing": {"txn,category,ref,gross,currency,at\n", "the header has no column fee;"},
 		"column twice":   {"txn,category,ref,gross,fee,currency,at,FEE\n", `two columns "fee"`},
@@ -138,7 +138,7 @@ func TestInvalidLineRejectsWholeFile(t *testing.T) {
 			`line 3, column at: "0026-06-01" is too early for a settlement`},
 		"mistyped year": {ownHeader + good + "t1,charge,pi_1,,1.00,0.10,0.90,EUR,2062-12-18\n",
 			`line 3, column at: "2062-12-18" is years from now: correct the year`},
-		"charge of nothing": {ownHeader + good + "t1,charge,,,1.00,0.10,0.90,EUR,2026-06-01\n",
+		"charge without reference": {ownHeader + good + "t1,charge,,,1.00,0.10,0.90,EUR,2026-06-01\n",
 			`line 3, column ref: "" is empty: a charge needs the id`},
 		"control character": {ownHeader + good + "t1,charge,\"pi\x01\",,1.00,0.10,0.90,EUR,2026-06-01\n",
 			"without control characters"},
@@ -157,11 +157,11 @@ func TestInvalidLineRejectsWholeFile(t *testing.T) {
 			"fee\n", "with the column created_utc ticked"},
 	} {
 		lines, _, err := read(c.text)
-		if err == nil || !strings.Contains(err.Error(), c.says) {
-			t.Errorf("%s: %v, want %q", name, err, c.says)
+		if err == nil || !strings.Contains(err.Error(), c.want) {
+			t.Errorf("%s: %v, want %q", name, err, c.want)
 		}
 		if lines != nil {
-			t.Errorf("%s: refused, and %d lines are given", name, len(lines))
+			t.Errorf("%s: got %d lines, want none", name, len(lines))
 		}
 	}
 }
@@ -187,7 +187,7 @@ func TestReadsEachReportOfStripe(t *testing.T) {
 			finance.SettlementLine{Category: "charge", Ref: "pi_1", Gross: 900, Fee: 100, Net: 800,
 				At: time.Date(2026, 6, 2, 0, 30, 0, 0, time.UTC)}, "--time-zone",
 		},
-		"a category of the future": {
+		"unknown category": {
 			"balance_transaction_id,created_utc,currency,gross,fee,net,reporting_category\ntxn_1,2026-06-01 " +
 				"00:00:00,eur,-9.00,0.00,-9.00,moon_tax\n", "",
 			finance.SettlementLine{Category: "adjustment", Gross: -900, Net: -900,
@@ -211,12 +211,12 @@ func TestReadsEachReportOfStripe(t *testing.T) {
 			finance.SettlementLine{Category: "payout", Ref: "po_1", Source: "po_1", Gross: -5215, Net: -5215,
 				At: time.Date(2026, 6, 9, 22, 0, 0, 0, time.UTC)}, "",
 		},
-		"payout at once, with its fee": {
+		"instant payout with a fee": {
 			payouts + "52.15,0.50,52.65,payout,txn_1,paid\n", "",
 			finance.SettlementLine{Category: "payout", Ref: "po_1", Source: "po_1", Gross: -5215, Fee: 50, Net: -5265,
 				At: time.Date(2026, 6, 9, 22, 0, 0, 0, time.UTC)}, "",
 		},
-		"payout that came back": {
+		"reversed payout": {
 			payouts + "-52.15,0.00,-52.15,payout_reversal,txn_1,failed\n", "",
 			finance.SettlementLine{Category: "payout", Ref: "po_1", Source: "po_1", Gross: 5215, Net: 5215,
 				At: time.Date(2026, 6, 9, 22, 0, 0, 0, time.UTC)}, "",
@@ -239,7 +239,7 @@ func TestReadsEachReportOfStripe(t *testing.T) {
 }
 
 // The inputs are Stripe reports that a spreadsheet has saved, and a generic file with an empty net column.
-func TestReadsWhatSpreadsheetsSave(t *testing.T) {
+func TestReadsFilesSavedBySpreadsheets(t *testing.T) {
 	t.Parallel()
 	const columns = "balance_transaction_id,created_utc,currency,gross,fee,net,reporting_category,source_id," +
 		"payment_intent_id\r\n"
@@ -263,7 +263,7 @@ func TestReadsWhatSpreadsheetsSave(t *testing.T) {
 	}
 }
 
-// FuzzReadSettlement: in any accepted file each line adds up and has the fields that its category needs.
+// FuzzReadSettlement checks that each line of an accepted file adds up and has the fields that its category needs.
 func FuzzReadSettlement(f *testing.F) {
 	f.Add([]byte(stripeReport))
 	f.Add([]byte(ownHeader +

@@ -43,7 +43,7 @@ func tempDir(t *testing.T) string {
 	return dir
 }
 
-func number(t *testing.T, s *Server, query string) (n int) {
+func queryInt(t *testing.T, s *Server, query string) (n int) {
 	t.Helper()
 	db, err := sql.Open("postgres", s.DSN("postgres"))
 	if err != nil {
@@ -64,10 +64,10 @@ func TestStopRemovesDirectory(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, err := os.Stat(dir); !errors.Is(err, os.ErrNotExist) {
-		t.Errorf("the folder %s is still there: %v", dir, err)
+		t.Errorf("the directory %s still exists: %v", dir, err)
 	}
 	if alive(pid) {
-		t.Errorf("the server's process %d is still there", pid)
+		t.Errorf("the server process %d is still running", pid)
 	}
 	if err := s.Stop(); err != nil {
 		t.Errorf("a second stop: %v", err)
@@ -107,8 +107,8 @@ func TestServersAreIsolated(t *testing.T) {
 	}
 	s = start(t, Options{Dir: dir, Durable: true})
 	defer s.Stop()
-	if n := number(t, s, "SELECT n FROM t"); n != 42 {
-		t.Errorf("after a stop and a start the table has %d", n)
+	if n := queryInt(t, s, "SELECT n FROM t"); n != 42 {
+		t.Errorf("after a restart n = %d, want 42", n)
 	}
 	if err := other.Exec(t.Context(), "postgres", "SELECT n FROM t"); err == nil {
 		t.Error("the other server has the table too")
@@ -127,7 +127,7 @@ func TestKillAndResume(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := s.Exec(t.Context(), "postgres", "SELECT 1"); err == nil {
-		t.Error("a killed server answers")
+		t.Error("a query succeeded after Kill")
 	}
 	if err := s.Resume(t.Context()); err != nil {
 		t.Fatal(err)
@@ -135,24 +135,24 @@ func TestKillAndResume(t *testing.T) {
 	if err := s.Restart(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	if n := number(t, s, "SELECT n FROM t"); n != 42 {
-		t.Errorf("after a crash the table has %d", n)
+	if n := queryInt(t, s, "SELECT n FROM t"); n != 42 {
+		t.Errorf("after a crash n = %d, want 42", n)
 	}
 }
 
 func TestNoBinary(t *testing.T) {
 	t.Setenv("PGBIN", t.TempDir())
 	if _, err := Start(t.Context(), Options{}); err == nil || !strings.Contains(err.Error(), "PGBIN") {
-		t.Errorf("a PGBIN without a server gives %v", err)
+		t.Errorf("Start with an empty PGBIN directory = %v", err)
 	}
 	for _, want := range []string{"apt-get install postgresql", "PGBIN", "PATH"} {
 		if !strings.Contains(ErrNoServer.Error(), want) {
-			t.Errorf("the message does not tell of %q: %v", want, ErrNoServer)
+			t.Errorf("ErrNoServer does not mention %q: %v", want, ErrNoServer)
 		}
 	}
 }
 
-// The error includes the server's output, and the directory is removed.
+// The startup error includes the server's output.
 func TestBrokenCluster(t *testing.T) {
 	needPostgres(t)
 	t.Parallel()
@@ -167,10 +167,10 @@ func TestBrokenCluster(t *testing.T) {
 	s, err := Start(t.Context(), Options{Dir: dir})
 	if err == nil {
 		s.Stop()
-		t.Fatal("it starts")
+		t.Fatal("Start succeeded, want an error")
 	}
 	if !strings.Contains(err.Error(), "exited during startup; its output:") {
-		t.Errorf("the message is %q", err)
+		t.Errorf("the error lacks the server's output: %q", err)
 	}
 }
 
@@ -178,7 +178,7 @@ func TestInaccessibleDirectory(t *testing.T) {
 	needPostgres(t)
 	t.Parallel()
 	if os.Geteuid() != 0 {
-		return // only root gives the server another user
+		return // the server runs as another user only if the caller is root
 	}
 	dir := tempDir(t)
 	if err := os.Chmod(dir, 0o700); err != nil {
@@ -186,7 +186,7 @@ func TestInaccessibleDirectory(t *testing.T) {
 	}
 	if _, err := Start(t.Context(), Options{Dir: filepath.Join(dir, "in")}); err == nil ||
 		!strings.Contains(err.Error(), "may not enter") {
-		t.Errorf("a folder that the server's user may not enter gives %v", err)
+		t.Errorf("Start in an inaccessible directory = %v", err)
 	}
 }
 
@@ -213,7 +213,7 @@ func TestDatabasesOfTests(t *testing.T) {
 		defer db.Close()
 		var n int
 		if err := db.QueryRow("INSERT INTO t VALUES (1) RETURNING (SELECT count(*) FROM t)").Scan(&n); err != nil || n != 0 {
-			t.Errorf("the database of a test has %d rows of another, %v", n, err)
+			t.Errorf("a test database has %d rows from another test; error %v", n, err)
 		}
 	}
 	if prepared != 1 {
