@@ -12,16 +12,16 @@ import (
 	"ticketrush/stockd/table"
 )
 
-// long is a file with any number of equal lines below a header. It does not keep them in memory.
-type long struct {
+// repeatedFile is a file with any number of equal lines below a header. It generates them on demand.
+type repeatedFile struct {
 	header, line string
 	lines        int64
-	read         int64 // total of all calls
+	read         int64 // total bytes read
 }
 
-func (l *long) Size() int64 { return int64(len(l.header)) + l.lines*int64(len(l.line)) }
+func (l *repeatedFile) Size() int64 { return int64(len(l.header)) + l.lines*int64(len(l.line)) }
 
-func (l *long) ReadAt(p []byte, at int64) (int, error) {
+func (l *repeatedFile) ReadAt(p []byte, at int64) (int, error) {
 	n := 0
 	for n < len(p) && at < l.Size() {
 		part := l.header
@@ -40,31 +40,31 @@ func (l *long) ReadAt(p []byte, at int64) (int, error) {
 	return n, nil
 }
 
-// peak samples the heap at intervals of rows, and records its maximum above the start.
-type peak struct {
+// heapSampler samples the heap every few rows and records its peak growth.
+type heapSampler struct {
 	every        int
-	before, most uint64
+	before, peak uint64
 }
 
-func newPeak(every int) *peak {
+func newHeapSampler(every int) *heapSampler {
 	runtime.GC()
 	var m runtime.MemStats
 	runtime.ReadMemStats(&m)
-	return &peak{every: every, before: m.HeapAlloc, most: m.HeapAlloc}
+	return &heapSampler{every: every, before: m.HeapAlloc, peak: m.HeapAlloc}
 }
 
-func (p *peak) look(row int) {
+func (p *heapSampler) sample(row int) {
 	if row%p.every == 0 {
 		var m runtime.MemStats
 		runtime.ReadMemStats(&m)
-		p.most = max(p.most, m.HeapAlloc)
+		p.peak = max(p.peak, m.HeapAlloc)
 	}
 }
 
-func (p *peak) megabytes() float64 { return float64(p.most-p.before) / 1e6 }
+func (p *heapSampler) megabytes() float64 { return float64(p.peak-p.before) / 1e6 }
 
-// TestMillionRows reads a settlement of a million rows, and one with the longest texts, in little memory. Their dates
-// need the whole column.
+// TestMillionRows checks that a million rows, and rows with the longest cells, are read in bounded memory, even though
+// their ambiguous dates require a second pass.
 func TestMillionRows(t *testing.T) {
 	testkit.SkipIfShort(t, "is slow")
 	for name, c := range map[string]struct {
@@ -73,13 +73,13 @@ func TestMillionRows(t *testing.T) {
 		every int
 	}{"a million": {"txn_1MqJxyz", 1_000_000, 10_000}, "long texts": {strings.Repeat("ü", 120_000), 100, 1}} {
 		t.Run(name, func(t *testing.T) {
-			file := &long{header: "id;at;gross\ntxn_0;6/13/2026 10:00;1,00\n", lines: c.lines}
+			file := &repeatedFile{header: "id;at;gross\ntxn_0;6/13/2026 10:00;1,00\n", lines: c.lines}
 			file.line = c.id + ";6/3/2026 10:00;1.234,50\n"
 			rows := 0
-			heap := newPeak(c.every)
+			heap := newHeapSampler(c.every)
 			_, err := table.Read(file, payments, func(r *table.Row) {
 				rows++
-				heap.look(rows)
+				heap.sample(rows)
 				gross, _ := r.Decimal("gross")
 				at, _ := r.Time("at", time.UTC)
 				if rows > 1 && (gross != "1234.50" || at.Month() != time.June || r.Text("id") != c.id) {
@@ -90,7 +90,7 @@ func TestMillionRows(t *testing.T) {
 				t.Fatalf("%d rows, %v", rows, err)
 			}
 			if t.Logf("the heap grew by %.1f MB", heap.megabytes()); heap.megabytes() > 20 {
-				t.Error("at most 20 are right")
+				t.Error("want at most 20 MB")
 			}
 		})
 	}
@@ -100,27 +100,27 @@ func TestOversizedTablesAreRejectedEarly(t *testing.T) {
 	t.Parallel()
 	const lines = "id,at,gross\n"
 	for _, c := range []struct {
-		file *long
+		file *repeatedFile
 		want string
 		read int64
 	}{
 		{
-			&long{header: lines, line: "txn_1,2026-06-03,1.00\n", lines: 50 << 20},
+			&repeatedFile{header: lines, line: "txn_1,2026-06-03,1.00\n", lines: 50 << 20},
 			"the file has 1100 MB, at most 1024 are read: divide it",
 			0,
 		},
 		{
-			&long{header: lines, line: "a,b,c\n", lines: 100 << 20},
+			&repeatedFile{header: lines, line: "a,b,c\n", lines: 100 << 20},
 			"the table has more than 2000000 lines: divide it",
 			13 << 20,
 		},
 		{
-			&long{header: lines, line: strings.Repeat("a", 1000), lines: 100 << 10},
+			&repeatedFile{header: lines, line: strings.Repeat("a", 1000), lines: 100 << 10},
 			"line 2: has more than 262144 bytes: this is no table",
 			2 << 20,
 		},
 		{
-			&long{header: lines + "\"", line: "txn_1,2026-06-03,1.00\n", lines: 1 << 20},
+			&repeatedFile{header: lines + "\"", line: "txn_1,2026-06-03,1.00\n", lines: 1 << 20},
 			"line 2: a quotation mark opens a text that does not end: double it or delete it",
 			30 << 20,
 		},
@@ -132,23 +132,24 @@ func TestOversizedTablesAreRejectedEarly(t *testing.T) {
 	}
 }
 
-// counting counts the bytes that are read from a file.
-type counting struct {
+// countingReader counts the bytes that are read from a file.
+type countingReader struct {
 	*bytes.Reader
 	read int
 }
 
-func (c *counting) ReadAt(p []byte, at int64) (int, error) {
+func (c *countingReader) ReadAt(p []byte, at int64) (int, error) {
 	n, err := c.Reader.ReadAt(p, at)
 	c.read += n
 	return n, err
 }
 
-// The reader rejects a workbook with too many rows at the first row too many, also when another sheet is short.
+// A workbook with too many rows is rejected without reading all of it, even if another sheet is short.
 func TestTooManyRowsAreRejectedEarly(t *testing.T) {
 	t.Parallel()
 	const row = "<row><c><v>1</v></c></row>"
-	file := &counting{Reader: book(t, []sheet{{name: "S"}, {name: "Short", rows: []string{texts("id", "gross", "at")}}},
+	file := &countingReader{Reader: newWorkbook(t, []sheet{{name: "S"},
+		{name: "Short", rows: []string{textCells("id", "gross", "at")}}},
 		map[string]string{
 			"xl/worksheets/sheet1.xml": "<worksheet " + sheetML + "><sheetData>" +
 				strings.Repeat(row, 5*table.WorkbookRowsMax) + "</sheetData></worksheet>",
@@ -168,7 +169,7 @@ func BenchmarkWorkbook(b *testing.B) {
 		"seats": {table.WorkbookRowsMax - 1, 100}, "payments": {45_000, 135_000},
 	} {
 		b.Run(name, func(b *testing.B) {
-			list := []string{texts("id", "gross", "at", "charge", "payment")}
+			list := []string{textCells("id", "gross", "at", "charge", "payment")}
 			for i := range c.rows {
 				list = append(list, fmt.Sprintf(row, 3*i%c.ids, (3*i+1)%c.ids, (3*i+2)%c.ids))
 			}
@@ -176,15 +177,15 @@ func BenchmarkWorkbook(b *testing.B) {
 			for i := range c.ids {
 				fmt.Fprintf(&shared, "<si><t>txn_1MqLiJLkdIwHu7ixU%d</t></si>", i)
 			}
-			file := book(b, []sheet{{name: "S", rows: list}}, map[string]string{
+			file := newWorkbook(b, []sheet{{name: "S", rows: list}}, map[string]string{
 				"xl/sharedStrings.xml": "<sst " + sheetML + ">" + shared.String() + "</sst>",
 			})
-			most := 0.0
+			peakMB := 0.0
 			for b.Loop() {
-				heap := newPeak(10_000)
+				heap := newHeapSampler(10_000)
 				n := 0
 				_, err := table.Read(file, payments, func(r *table.Row) {
-					if heap.look(n); r.Text("id") != fmt.Sprintf("txn_1MqLiJLkdIwHu7ixU%d", 3*n%c.ids) {
+					if heap.sample(n); r.Text("id") != fmt.Sprintf("txn_1MqLiJLkdIwHu7ixU%d", 3*n%c.ids) {
 						r.Fail("id", "was misread")
 					}
 					n++
@@ -192,12 +193,12 @@ func BenchmarkWorkbook(b *testing.B) {
 				if err != nil || n != c.rows {
 					b.Fatal(n, err)
 				}
-				most = max(most, heap.megabytes())
+				peakMB = max(peakMB, heap.megabytes())
 			}
-			if most > 100 {
-				b.Errorf("the heap grew by %.0f MB, at most 100 are right", most)
+			if peakMB > 100 {
+				b.Errorf("the heap grew by %.0f MB, want at most 100", peakMB)
 			}
-			b.ReportMetric(most, "peak-MB")
+			b.ReportMetric(peakMB, "peak-MB")
 		})
 	}
 }
@@ -213,13 +214,13 @@ func FuzzRead(f *testing.F) {
 	f.Fuzz(func(t *testing.T, file []byte) {
 		_, err := table.Read(bytes.NewReader(file), payments, func(r *table.Row) {
 			if number, ok := r.Decimal("gross"); ok && strings.Trim(number, "-.0123456789") != "" {
-				t.Errorf("%q is a number", number)
+				t.Errorf("Decimal returned %q, which is not a plain number", number)
 			}
 			r.Time("at", time.UTC)
 			r.Label("id")
 		})
 		if err != nil && err.Error() == "" {
-			t.Error("refused without a reason")
+			t.Error("the error message is empty")
 		}
 	})
 }

@@ -27,8 +27,8 @@ var seats = []table.Layout{{Name: "seats", Columns: []table.Column{
 	},
 }}}
 
-// list reads a seat list and returns one line for each seat.
-func list(t *testing.T, file string) (string, []table.Fault, error) {
+// readSeats reads a seat list and returns one line for each seat.
+func readSeats(t *testing.T, file string) (string, []table.Fault, error) {
 	t.Helper()
 	var out []string
 	notes, err := table.Read(strings.NewReader(file), seats, func(r *table.Row) {
@@ -53,14 +53,14 @@ func TestSeatLists(t *testing.T) {
 			"section\trow\tseat\tcategory\tx\ty\tflags\r\nSüd\t1\t1\tA\t12.5\t3\t\r\nSüd\t1\t2\tA\t22.5\t3\t\r\n",
 			two,
 		},
-		"decimal commas":   {"section;row;seat;category;x;y\r\nSüd;1;1;A;12,5;3,0\r\nSüd;1;2;A;22,5;3,0\r\n", two},
-		"windows-1252":     {"section;row;seat;category;x;y\r\nS\xfcd;1;1;A;12,5;3\r\nS\xfcd;1;2;A;22,5;3\r\n", two},
-		"mark":             {"\xef\xbb\xbfsection;row;seat;category;x;y\nSüd;1;1;A;12,5;3\nSüd;1;2;A;22,5;3\n", two},
-		"old Mac":          {"section;row;seat;category;x;y\rSüd;1;1;A;12,5;3\rSüd;1;2;A;22,5;3", two},
-		"letters of a Mac": {"section,row,seat,category\nSu\u0308d,1,1,A\n", "2 Süd/1/1 A"},
-		"short rows":       {"section,row,seat,category,x,y,flags\nSüd,1,1,A,12.5,3\nSüd,1,2,A,22.5,3\n", two},
-		"quoted header":    {"\"section\";\"row\";\"seat\";\"category\"\r\n\"N;1\";\"1\";\"1\";\"A\"\r\n", "2 N;1/1/1 A"},
-		"separator named":  {"sep=;\r\nsection;row;seat;category\r\nN;1;1;A\r\n", "3 N/1/1 A"},
+		"decimal commas":     {"section;row;seat;category;x;y\r\nSüd;1;1;A;12,5;3,0\r\nSüd;1;2;A;22,5;3,0\r\n", two},
+		"windows-1252":       {"section;row;seat;category;x;y\r\nS\xfcd;1;1;A;12,5;3\r\nS\xfcd;1;2;A;22,5;3\r\n", two},
+		"mark":               {"\xef\xbb\xbfsection;row;seat;category;x;y\nSüd;1;1;A;12,5;3\nSüd;1;2;A;22,5;3\n", two},
+		"old Mac":            {"section;row;seat;category;x;y\rSüd;1;1;A;12,5;3\rSüd;1;2;A;22,5;3", two},
+		"decomposed Unicode": {"section,row,seat,category\nSu\u0308d,1,1,A\n", "2 Süd/1/1 A"},
+		"short rows":         {"section,row,seat,category,x,y,flags\nSüd,1,1,A,12.5,3\nSüd,1,2,A,22.5,3\n", two},
+		"quoted header":      {"\"section\";\"row\";\"seat\";\"category\"\r\n\"N;1\";\"1\";\"1\";\"A\"\r\n", "2 N;1/1/1 A"},
+		"separator named":    {"sep=;\r\nsection;row;seat;category\r\nN;1;1;A\r\n", "3 N/1/1 A"},
 		"title and empty": {
 			"Saalplan, Gemeindehaus, Süd;;;\r\n;;;\r\n\r\nBlock;Reihe;Platz;Kategorie\r\nN;1;1;A\r\n;;;\r\n;;;\r\n",
 			"5 N/1/1 A",
@@ -73,12 +73,12 @@ func TestSeatLists(t *testing.T) {
 			"section,row,seat,category\nN,1,1,Parkett\u00a0\nN,1,2,Rang\u00a01\n",
 			"2 N/1/1 Parkett\n3 N/1/2 Rang 1",
 		},
-		"three decimals":    {"section,row,seat,category,x,y\nN,1,1,A,12.345,3\n", "2 N/1/1 A 12.345,3"},
-		"last column twice": {"section,row,seat,category,,\nN,1,1,A,,\n", "2 N/1/1 A"},
+		"three decimals":          {"section,row,seat,category,x,y\nN,1,1,A,12.345,3\n", "2 N/1/1 A 12.345,3"},
+		"empty trailing headings": {"section,row,seat,category,,\nN,1,1,A,,\n", "2 N/1/1 A"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			got, _, err := list(t, c.file)
+			got, _, err := readSeats(t, c.file)
 			if err != nil || got != c.want {
 				t.Errorf("read\n%s\n%v\nwant\n%s", got, err, c.want)
 			}
@@ -89,9 +89,9 @@ func TestSeatLists(t *testing.T) {
 func TestTotalsAreSkippedWithNote(t *testing.T) {
 	t.Parallel()
 	const header = "section;row;seat;category\n"
-	got, notes, err := list(t, header+"Total;1;1;A\n"+header+"N;1;2;A\n;;;\nSumme;;2;\n")
-	const said = "[line 3: was left out: it is the header again line 6: was left out: it is a total]"
-	if err != nil || got != "2 Total/1/1 A\n4 N/1/2 A" || fmt.Sprint(notes) != said {
+	got, notes, err := readSeats(t, header+"Total;1;1;A\n"+header+"N;1;2;A\n;;;\nSumme;;2;\n")
+	const wantNotes = "[line 3: was left out: it is the header again line 6: was left out: it is a total]"
+	if err != nil || got != "2 Total/1/1 A\n4 N/1/2 A" || fmt.Sprint(notes) != wantNotes {
 		t.Errorf("%s\n%v %v", got, notes, err)
 	}
 }
@@ -120,7 +120,7 @@ func TestInvalidTablesAreRejected(t *testing.T) {
 			`line 1: no header with the columns section, row, seat, category was found; the closest row ` +
 				`has "N", "1", "1", "A"`,
 		},
-		"a column is twice": {
+		"duplicate column": {
 			"section,row,seat,category,Row\nN,1,1,A,2\n",
 			`line 1: the header has two columns "row": rename or delete one`,
 		},
@@ -164,7 +164,7 @@ func TestInvalidTablesAreRejected(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			_, _, err := list(t, c.file)
+			_, _, err := readSeats(t, c.file)
 			var e *table.Error
 			if !errors.As(err, &e) || err.Error() != c.want {
 				t.Errorf("%v\nwant\n%s", err, c.want)
@@ -175,15 +175,15 @@ func TestInvalidTablesAreRejected(t *testing.T) {
 
 func TestErrorsAreCollectedUpToLimit(t *testing.T) {
 	t.Parallel()
-	_, _, err := list(t, "section,row,seat,category,x,y\n"+strings.Repeat("N,1,1,A,a,b\n", 100))
+	_, _, err := readSeats(t, "section,row,seat,category,x,y\n"+strings.Repeat("N,1,1,A,a,b\n", 100))
 	var e *table.Error
 	if !errors.As(err, &e) || len(e.Faults) != 20 || e.Faults[2].Line != 3 || e.Faults[2].Column != "x" {
 		t.Errorf("%v", err)
 	}
 }
 
-// column reads the second column of a file with semicolons or tabs.
-func column(t *testing.T, file string, read func(*table.Row) string) (string, error) {
+// readColumn applies read to each row of a file with the columns id and v, and joins the results.
+func readColumn(t *testing.T, file string, read func(*table.Row) string) (string, error) {
 	t.Helper()
 	var out []string
 	layouts := []table.Layout{{Columns: []table.Column{{Name: "id"}, {Name: "v"}}}}
@@ -207,23 +207,23 @@ func TestNumbers(t *testing.T) {
 		"0,123 ,5 5, −3":            "0.123 0.5 5 -3",
 		"1e-7 0012":                 "0.0000001 0012",
 		"53.20 53,20":               "53.20 53.20",
-		"53.20 53,20 1,234":         "refused",
-		"1.234 5.678":               "refused",
-		"1,23E+15":                  "refused",
-		"1.23.4":                    "refused",
-		"1,2,3":                     "refused",
-		"12,34,567.8":               "refused",
-		"- --5 5- 1.2.3,4 .. , 1/2": "refused",
+		"53.20 53,20 1,234":         "rejected",
+		"1.234 5.678":               "rejected",
+		"1,23E+15":                  "rejected",
+		"1.23.4":                    "rejected",
+		"1,2,3":                     "rejected",
+		"12,34,567.8":               "rejected",
+		"- --5 5- 1.2.3,4 .. , 1/2": "rejected",
 	} {
-		got, err := column(t, "id\tv\nx\t"+strings.Join(strings.Fields(cells), "\nx\t")+"\n", decimal)
+		got, err := readColumn(t, "id\tv\nx\t"+strings.Join(strings.Fields(cells), "\nx\t")+"\n", decimal)
 		if err != nil {
-			got = "refused"
+			got = "rejected"
 		}
 		if got != want {
 			t.Errorf("%s: %s %v, want %s", cells, got, err, want)
 		}
 	}
-	got, err := column(t, "id;v\nx;1 234,50\nx;12\u202f345\nx;1,234\n", decimal)
+	got, err := readColumn(t, "id;v\nx;1 234,50\nx;12\u202f345\nx;1,234\n", decimal)
 	if err != nil || got != "1234.50 12345 1.234" {
 		t.Errorf("%s %v", got, err)
 	}
@@ -243,19 +243,19 @@ func TestTimes(t *testing.T) {
 		"3-Jun-26|3. Juni 2026 10:00":                    "2026-06-03T00:00:00+02:00 2026-06-03T10:00:00+02:00",
 		"Jun 3, 2026, 10:00 PM":                          "2026-06-03T22:00:00+02:00",
 		"3/3/26":                                         "2026-03-03T00:00:00+02:00",
-		"6/3/2026 10:00":                                 "refused",
-		"6/3/2026|13/6/2026|6/13/2026":                   "refused",
-		"31.02.2026":                                     "refused",
-		"2026-06-03 24:00":                               "refused",
-		"46176.5":                                        "refused",
-		"26-06-03":                                       "refused",
+		"6/3/2026 10:00":                                 "rejected",
+		"6/3/2026|13/6/2026|6/13/2026":                   "rejected",
+		"31.02.2026":                                     "rejected",
+		"2026-06-03 24:00":                               "rejected",
+		"46176.5":                                        "rejected",
+		"26-06-03":                                       "rejected",
 	} {
-		got, err := column(t, "id;v\nx;"+strings.ReplaceAll(cells, "|", "\nx;")+"\n", func(r *table.Row) string {
+		got, err := readColumn(t, "id;v\nx;"+strings.ReplaceAll(cells, "|", "\nx;")+"\n", func(r *table.Row) string {
 			at, _ := r.Time("v", berlin)
 			return at.Format(time.RFC3339Nano)
 		})
 		if err != nil {
-			got = "refused"
+			got = "rejected"
 		}
 		if got != want {
 			t.Errorf("%s: %s %v, want %s", cells, got, err, want)
@@ -263,7 +263,7 @@ func TestTimes(t *testing.T) {
 	}
 }
 
-// In a report of the first days of a month only another column shows which number is the day.
+// If a column has only days up to 12, another column determines whether the day or the month comes first.
 func TestDatesOfAFileAreWrittenAlike(t *testing.T) {
 	t.Parallel()
 	var got string
@@ -278,7 +278,7 @@ func TestDatesOfAFileAreWrittenAlike(t *testing.T) {
 	}
 }
 
-// A title may be a heading of a smaller layout.
+// A title that matches a smaller layout is not taken for the header.
 func TestTheHeaderIsTheRowWithMostColumns(t *testing.T) {
 	t.Parallel()
 	layouts := []table.Layout{
@@ -302,7 +302,7 @@ func TestUTF16(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got, _, err := list(t, string(file)); err != nil || got != "2 Empore süd/1/1 A 12,3\n3 Empore süd/1/2 A 22,3" {
+	if got, _, err := readSeats(t, string(file)); err != nil || got != "2 Empore süd/1/1 A 12,3\n3 Empore süd/1/2 A 22,3" {
 		t.Errorf("%s %v", got, err)
 	}
 }

@@ -24,8 +24,8 @@ type sheet struct {
 	rows        []string // cells in XML
 }
 
-// Formats of the cells of a test: s="1" is a German date with time, s="2" an amount with thousands, s="3" a
-// date of the system.
+// styles defines the cell formats: s="1" is a German date with time, s="2" an amount with thousands separators, and
+// s="3" the built-in date format.
 const styles = "<styleSheet " + sheetML + `>
 <numFmts count="2"><numFmt numFmtId="164" formatCode="dd/mm/yyyy\ hh:mm"/>
 <numFmt numFmtId="165" formatCode="#,##0.00\ &quot;days&quot;"/></numFmts>
@@ -33,8 +33,8 @@ const styles = "<styleSheet " + sheetML + `>
 <cellStyleXfs count="1"><xf/></cellStyleXfs>
 <cellXfs count="4"><xf numFmtId="0"/><xf numFmtId="164"/><xf numFmtId="165"/><xf numFmtId="14"/></cellXfs></styleSheet>`
 
-// book writes a workbook; more has further parts.
-func book(t testing.TB, sheets []sheet, more map[string]string) *bytes.Reader {
+// newWorkbook builds an xlsx file. The parts in more are added, or replace the default ones.
+func newWorkbook(t testing.TB, sheets []sheet, more map[string]string) *bytes.Reader {
 	t.Helper()
 	const begin = `<?xml version="1.0" encoding="UTF-8" standalone="yes"?>` + "\n"
 	const packed = `<Relationships xmlns="http://schemas.openxmlformats.org/package/2006/relationships">`
@@ -82,7 +82,7 @@ func book(t testing.TB, sheets []sheet, more map[string]string) *bytes.Reader {
 	return bytes.NewReader(file.Bytes())
 }
 
-func texts(cells ...string) string {
+func textCells(cells ...string) string {
 	var row strings.Builder
 	for _, c := range cells {
 		fmt.Fprintf(&row, `<c t="inlineStr"><is><t>%s</t></is></c>`, c)
@@ -104,17 +104,18 @@ func readPayments(file table.Source) (string, error) {
 
 func TestWorkbook(t *testing.T) {
 	t.Parallel()
-	file := book(t, []sheet{
-		{name: "Notes", rows: []string{texts("Please read", "this", "first")}},
-		{name: "Old", state: "hidden", rows: []string{texts("id", "gross", "at"), texts("old", "1", "2020-01-01")}},
+	file := newWorkbook(t, []sheet{
+		{name: "Notes", rows: []string{textCells("Please read", "this", "first")}},
+		{name: "Old", state: "hidden", rows: []string{textCells("id", "gross", "at"), textCells("old", "1", "2020-01-01")}},
 		{name: "Payments", rows: []string{
-			texts("Payments of June"),
+			textCells("Payments of June"),
 			"",
-			texts("ID", " Gross ", "at"),
-			texts("txn_1") + `<c s="2"><v>53.200000000000003</v></c><c s="1"><v>46176.416666666664</v></c>`,
-			texts("txn_2") + `<c><f>1+1</f><v>-1234567.5</v></c><c s="3"><v>46176</v></c>`,
-			texts("txn_3", "1.234,50") + `<c><v>46176.427083333336</v></c>`,
-			`<c r="A7"><v>4</v></c><c r="B7"><v>12</v></c>` + strings.Replace(texts("2026-06-03 10:00"), "<c", `<c r="C7"`, 1),
+			textCells("ID", " Gross ", "at"),
+			textCells("txn_1") + `<c s="2"><v>53.200000000000003</v></c><c s="1"><v>46176.416666666664</v></c>`,
+			textCells("txn_2") + `<c><f>1+1</f><v>-1234567.5</v></c><c s="3"><v>46176</v></c>`,
+			textCells("txn_3", "1.234,50") + `<c><v>46176.427083333336</v></c>`,
+			`<c r="A7"><v>4</v></c><c r="B7"><v>12</v></c>` +
+				strings.Replace(textCells("2026-06-03 10:00"), "<c", `<c r="C7"`, 1),
 		}},
 	}, nil)
 	got, err := readPayments(file)
@@ -127,8 +128,8 @@ func TestWorkbook(t *testing.T) {
 	}
 }
 
-// bomb is a workbook with a sheet that claims a huge unpacked size.
-func bomb(t *testing.T) *bytes.Reader {
+// zipBomb returns a workbook with a sheet that declares a huge uncompressed size.
+func zipBomb(t *testing.T) *bytes.Reader {
 	t.Helper()
 	var file bytes.Buffer
 	archive := zip.NewWriter(&file)
@@ -159,37 +160,37 @@ func ods(t *testing.T) *bytes.Reader {
 	return bytes.NewReader(file.Bytes())
 }
 
-// TestNumbersOfAWorkbookHavePoints reads 12.345 as a decimal, unless a text of the column has a decimal comma.
+// A numeric cell 12.345 is a decimal, but it is ambiguous if a text cell in its column has a decimal comma.
 func TestNumbersOfAWorkbookHavePoints(t *testing.T) {
 	t.Parallel()
 	read := func(cells ...string) (string, error) {
-		rows := []string{texts("id", "gross", "at")}
+		rows := []string{textCells("id", "gross", "at")}
 		for _, c := range cells {
-			rows = append(rows, texts("x")+c+`<c s="1" t="inlineStr"><is><t>2026-06-03</t></is></c>`)
+			rows = append(rows, textCells("x")+c+`<c s="1" t="inlineStr"><is><t>2026-06-03</t></is></c>`)
 		}
-		got, err := readPayments(book(t, []sheet{{name: "S", rows: rows}}, nil))
+		got, err := readPayments(newWorkbook(t, []sheet{{name: "S", rows: rows}}, nil))
 		return strings.NewReplacer(" x ", " ", " 2026-06-03T00:00:00Z", "").Replace(got), err
 	}
 	const number = `<c s="2"><v>12.345</v></c>`
-	if got, err := read(number, texts("12,345")); err == nil {
-		t.Errorf("a text that can be read in two ways: %s", got)
+	if got, err := read(number, textCells("12,345")); err == nil {
+		t.Errorf("an ambiguous text cell was accepted: %s", got)
 	}
-	if got, err := read(number, texts("12,5")); err == nil {
-		t.Errorf("a number that may be a text with thousands: %s", got)
+	if got, err := read(number, textCells("12,5")); err == nil {
+		t.Errorf("an ambiguous numeric cell was accepted: %s", got)
 	}
 	if got, err := read(number, "<c><v>0.5</v></c>"); err != nil || got != "2 12.345\n3 0.5" {
 		t.Errorf("%s %v", got, err)
 	}
-	if got, err := read(texts("12,345"), texts("12,5")); err != nil || got != "2 12.345\n3 12.5" {
+	if got, err := read(textCells("12,345"), textCells("12,5")); err != nil || got != "2 12.345\n3 12.5" {
 		t.Errorf("%s %v", got, err)
 	}
 }
 
-// TestOldMacsCountFrom1904 reads a date in a workbook that counts days from 1904.
-func TestOldMacsCountFrom1904(t *testing.T) {
+// The workbook uses the 1904 date system of old Macs.
+func TestWorkbook1904DateSystem(t *testing.T) {
 	t.Parallel()
-	file := book(t, []sheet{{name: "S", rows: []string{
-		texts("id", "gross", "at"), texts("txn_1", "1") + `<c s="1"><v>44714.5</v></c>`,
+	file := newWorkbook(t, []sheet{{name: "S", rows: []string{
+		textCells("id", "gross", "at"), textCells("txn_1", "1") + `<c s="1"><v>44714.5</v></c>`,
 	}}}, map[string]string{"xl/workbook.xml": "<workbook " + sheetML + ` xmlns:r="` + office + `">` +
 		`<workbookPr date1904="1"/><sheets><sheet name="S" sheetId="1" r:id="rId1"/></sheets></workbook>`})
 	if got, err := readPayments(file); err != nil || got != "2 txn_1 1 2026-06-03T12:00:00Z" {
@@ -200,8 +201,8 @@ func TestOldMacsCountFrom1904(t *testing.T) {
 // TestStrayBlankFarBelow reads a sheet with a stray cell in its last row.
 func TestStrayBlankFarBelow(t *testing.T) {
 	t.Parallel()
-	file := book(t, []sheet{{name: "S", rows: []string{
-		texts("id", "gross", "at"), texts("txn_1", "1", "2026-06-03"), `</row><row r="1048576">` + texts(" "),
+	file := newWorkbook(t, []sheet{{name: "S", rows: []string{
+		textCells("id", "gross", "at"), textCells("txn_1", "1", "2026-06-03"), `</row><row r="1048576">` + textCells(" "),
 	}}}, nil)
 	if got, err := readPayments(file); err != nil || got != "2 txn_1 1 2026-06-03T00:00:00Z" {
 		t.Errorf("%s %v", got, err)
@@ -210,32 +211,35 @@ func TestStrayBlankFarBelow(t *testing.T) {
 
 func TestInvalidWorkbooksAreRejected(t *testing.T) {
 	t.Parallel()
-	header := texts("id", "gross", "at")
-	row := texts("txn_1", "1", "2026-06-03")
+	header := textCells("id", "gross", "at")
+	row := textCells("txn_1", "1", "2026-06-03")
 	for name, c := range map[string]struct {
 		file table.Source
 		want string
 	}{
 		"two tables": {
-			book(t, []sheet{{name: "May", rows: []string{header, row}}, {name: "June", rows: []string{header, row}}}, nil),
+			newWorkbook(t, []sheet{{name: "May", rows: []string{header, row}}, {name: "June", rows: []string{header, row}}},
+				nil),
 			`the sheets "May" and "June" both have such a table`,
 		},
 		"one cell": {
-			book(t, []sheet{{name: "S", rows: []string{texts("id,gross,at"), texts("txn_1,1,2026-06-03")}}}, nil),
+			newWorkbook(t, []sheet{{name: "S", rows: []string{textCells("id,gross,at"), textCells("txn_1,1,2026-06-03")}}}, nil),
 			`line 1: no header with the columns id, gross, at was found; the closest row has "id,gross,at"; ` +
 				`all columns are in one cell: divide it with Data, Text to Columns`,
 		},
 		"an error": {
-			book(t, []sheet{{name: "S", rows: []string{header, `<c t="e"><v>#REF!</v></c>` + texts("1", "2026-06-03")}}}, nil),
+			newWorkbook(t, []sheet{{name: "S", rows: []string{header, `<c t="e"><v>#REF!</v></c>` +
+				textCells("1", "2026-06-03")}}}, nil),
 			`line 2, column id: "#REF!" is an error of the spreadsheet: mend the cell`,
 		},
 		"a date": {
-			book(t, []sheet{{name: "S", rows: []string{header, `<c s="3"><v>46176</v></c>` + texts("1", "2026-06-03")}}}, nil),
+			newWorkbook(t, []sheet{{name: "S", rows: []string{header, `<c s="3"><v>46176</v></c>` +
+				textCells("1", "2026-06-03")}}}, nil),
 			`line 2, column id: "2026-06-03 00:00:00" is a date, which a spreadsheet`,
 		},
-		"an archive": {book(t, nil, map[string]string{"xl/workbook.xml": ""}), "the workbook is damaged"},
+		"an archive": {newWorkbook(t, nil, map[string]string{"xl/workbook.xml": ""}), "the workbook is damaged"},
 		"pictures": {
-			book(t, nil, map[string]string{"xl/media/a.png": strings.Repeat("\x00", 17<<20)}),
+			newWorkbook(t, nil, map[string]string{"xl/media/a.png": strings.Repeat("\x00", 17<<20)}),
 			"the workbook is too large when it is unpacked",
 		},
 		"ODS": {
@@ -243,12 +247,12 @@ func TestInvalidWorkbooksAreRejected(t *testing.T) {
 			"the file is no workbook of Excel (.xlsx): open it in a spreadsheet and save it as CSV UTF-8",
 		},
 		"many texts": {
-			book(t, nil, map[string]string{"xl/sharedStrings.xml": strings.Repeat(" ", 9<<20)}),
+			newWorkbook(t, nil, map[string]string{"xl/sharedStrings.xml": strings.Repeat(" ", 9<<20)}),
 			"the workbook has too many different texts: save it as CSV UTF-8",
 		},
-		"a bomb": {bomb(t), "the workbook is too large when it is unpacked"},
+		"a bomb": {zipBomb(t), "the workbook is too large when it is unpacked"},
 		"cut XML": {
-			book(t, []sheet{{name: "S", rows: []string{header, row, "<c><v>", row}}}, nil),
+			newWorkbook(t, []sheet{{name: "S", rows: []string{header, row, "<c><v>", row}}}, nil),
 			"the workbook is damaged: open it in a spreadsheet and save it again: xl/worksheets/sheet1.xml",
 		},
 		"cut off": {strings.NewReader("PK\x03\x04 and no more"), "the workbook is damaged: save it again"},
@@ -291,7 +295,7 @@ func TestWorkbookCellTypes(t *testing.T) {
 		`<c><v>1</v></c></row><row r="2">`:             `invalid row number "2"`,
 		`<c><v>1</v></c></row><row r="2000000000000">`: `invalid row number "2000000000000"`,
 	} {
-		file := book(t, []sheet{{name: "S", rows: []string{texts("value"), cell}}},
+		file := newWorkbook(t, []sheet{{name: "S", rows: []string{textCells("value"), cell}}},
 			map[string]string{"xl/sharedStrings.xml": shared})
 		var got string
 		_, err := table.Read(file, layouts, func(r *table.Row) { got = r.Text("value") })
@@ -315,8 +319,8 @@ func TestWorkbookParts(t *testing.T) {
 		{"malformed sheet list", "xl/_rels/workbook.xml.rels", "<a>&</a>", "the workbook is damaged"},
 		{"deep properties", "docProps/core.xml", strings.Repeat("<a>", 100), "nested deeper than 64"},
 	} {
-		_, err := readPayments(book(t,
-			[]sheet{{name: "S", rows: []string{texts("id", "gross", "at"), texts("a", "1", "2026-06-03")}}},
+		_, err := readPayments(newWorkbook(t,
+			[]sheet{{name: "S", rows: []string{textCells("id", "gross", "at"), textCells("a", "1", "2026-06-03")}}},
 			map[string]string{c.part: c.content}))
 		if (err == nil) != (c.want == "") || err != nil && !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%s: %v, want %q", c.name, err, c.want)
