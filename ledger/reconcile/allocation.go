@@ -12,13 +12,13 @@ func checkAllocations(ctx context.Context, r *reconciler) error {
 	if err != nil {
 		return err
 	}
-	r.rows(n)
+	r.addRows(n)
 	seats, err := r.q.ReconcileSeatAllocations(ctx, r.event, r.limit())
 	if err != nil {
 		return err
 	}
 	for _, s := range seats {
-		r.broken(seatRow(s.Event, s.Seat), "it is in allocation %d, but in %d by the journal", s.Allocation, s.Due)
+		r.addBreak(seatRow(s.Event, s.Seat), "it is in allocation %d, but in %d by the journal", s.Allocation, s.Due)
 	}
 	areas, err := r.q.ReconcileAreaAllocations(ctx, r.limit(), r.event)
 	if err != nil {
@@ -27,17 +27,17 @@ func checkAllocations(ctx context.Context, r *reconciler) error {
 	for _, a := range areas {
 		switch row := segmentRow(stock.EventID(a.Event), stock.SegmentNo(a.Segment)); {
 		case a.No < 0:
-			r.broken(row, "its capacity was changed by %+d without a move", -a.Capacity)
+			r.addBreak(row, "its capacity was changed by %+d without a move", -a.Capacity)
 		case a.No == 0:
-			r.broken(row, "its counter of places that are held back differs by %+d from its allocations", a.Capacity)
+			r.addBreak(row, "its counter of places that are held back differs by %+d from its allocations", a.Capacity)
 		default:
-			r.broken(row, "allocation %d differs by %+d places from its moves, and by %+d from the units that are taken",
+			r.addBreak(row, "allocation %d differs by %+d places from its moves, and by %+d from the units that are taken",
 				a.No, a.Capacity, a.Taken)
 		}
 	}
 	moves, err := r.q.ReconcileMoves(ctx, r.event, r.limit())
 	for _, m := range moves {
-		r.broken(fmt.Sprintf("moves %s (event %d)", m.ID, m.Event), "it is %s with %d of %d steps and %d of %d places (0: "+
+		r.addBreak(fmt.Sprintf("moves %s (event %d)", m.ID, m.Event), "it is %s with %d of %d steps and %d of %d places (0: "+
 			"all); %d steps do not fit the journal", m.State, m.Steps, m.Asked, m.Moved, m.Quantity, m.Wrong)
 	}
 	return err

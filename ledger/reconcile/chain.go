@@ -13,7 +13,7 @@ import (
 // of these batches.
 type chain struct {
 	*tally
-	parts []db.ReconcilePartsRow // the partitions left; the first is the current one
+	parts []db.ReconcilePartsRow // the remaining partitions; the first is the current one
 	seq   int64                  // of the last batch seen
 	// the last batch's stored hash, so that a mismatch is reported for one row rather than for all later ones
 	prev []byte
@@ -21,11 +21,11 @@ type chain struct {
 
 func (c *chain) begin() { c.seq, c.prev = 0, make([]byte, sha256.Size) }
 
-// end compares a partition's head with its last batch, and starts the next partition.
-func (c *chain) end() {
+// endPartition compares a partition's head hash with its last batch, and starts the next partition.
+func (c *chain) endPartition() {
 	p := &c.parts[0]
 	if !bytes.Equal(c.prev, p.HeadHash) {
-		c.broken(fmt.Sprintf("part %d", p.Part), "head_hash is %x…, but its last batch has %x…", p.HeadHash[:4], c.prev[:4])
+		c.addBreak(fmt.Sprintf("part %d", p.Part), "head_hash is %x…, but its last batch has %x…", p.HeadHash[:4], c.prev[:4])
 	}
 	c.parts = c.parts[1:]
 	c.begin()
@@ -34,17 +34,17 @@ func (c *chain) end() {
 // finish ends the remaining partitions.
 func (c *chain) finish() {
 	for len(c.parts) > 0 {
-		c.end()
+		c.endPartition()
 	}
 }
 
-// batch checks the position and the hash of a batch.
-func (c *chain) batch(b *db.BatchPageRow) {
+// checkBatch checks the sequence number and the hash of a batch.
+func (c *chain) checkBatch(b *db.BatchPageRow) {
 	for len(c.parts) > 0 && c.parts[0].Part < b.Part {
-		c.end()
+		c.endPartition()
 	}
-	c.rows(1)
-	broken := func(format string, args ...any) { c.broken(batchRow(b.Part, b.Seq), format, args...) }
+	c.addRows(1)
+	broken := func(format string, args ...any) { c.addBreak(batchRow(b.Part, b.Seq), format, args...) }
 	if len(c.parts) == 0 || c.parts[0].Part != b.Part {
 		broken("there is no partition %d", b.Part)
 		return
@@ -62,12 +62,12 @@ func (c *chain) batch(b *db.BatchPageRow) {
 	c.seq, c.prev = b.Seq, b.Hash
 }
 
-// movements checks that the rows of a batch are exactly the movements of its applied operations. All rows of an
+// checkMovements checks that the rows of a batch are exactly the movements of its applied operations. All rows of an
 // operation have the same hold and kind, and no two operations of a batch share both.
-func (c *chain) movements(b *db.BatchPageRow, rows []journalRow) {
+func (c *chain) checkMovements(b *db.BatchPageRow, rows []journalRow) {
 	outcomes := journal.Outcomes(b.Outcomes)
 	if len(b.Digest) != journal.WholeSumBytes+journal.MoveSumBytes*len(outcomes) {
-		c.broken(batchRow(b.Part, b.Seq), "it has %d outcomes and a digest of %d bytes, which do not fit",
+		c.addBreak(batchRow(b.Part, b.Seq), "it has %d outcomes and a digest of %d bytes, which do not fit",
 			len(outcomes), len(b.Digest))
 		return
 	}
@@ -77,13 +77,13 @@ func (c *chain) movements(b *db.BatchPageRow, rows []journalRow) {
 		if outcome != 0 || bytes.Equal(want, none[:]) {
 			continue
 		}
-		n := operation(rows)
+		n := operationLen(rows)
 		if n == 0 {
-			c.broken(batchRow(b.Part, b.Seq), "operation %d was applied, but its movements are not in the journal", i)
+			c.addBreak(batchRow(b.Part, b.Seq), "operation %d was applied, but its movements are not in the journal", i)
 			return
 		}
 		if sum := movementsSum(rows[:n]); !bytes.Equal(sum[:], want) {
-			c.broken(movementRow(&rows[0]),
+			c.addBreak(movementRow(&rows[0]),
 				"this row or one of the %d of its operation is not what batch %s asked for (hold %s, event %d, seat %d): the "+
 					"journal was changed",
 				n, b.Batch, rows[0].Hold, rows[0].Event, rows[0].Seat)
@@ -91,12 +91,12 @@ func (c *chain) movements(b *db.BatchPageRow, rows []journalRow) {
 		rows = rows[n:]
 	}
 	if len(rows) > 0 {
-		c.broken(movementRow(&rows[0]), "no operation of batch %s asked for it", b.Batch)
+		c.addBreak(movementRow(&rows[0]), "no operation of batch %s asked for it", b.Batch)
 	}
 }
 
-// operation returns how many of the first rows belong to one operation.
-func operation(rows []journalRow) int {
+// operationLen returns the number of leading rows that belong to one operation.
+func operationLen(rows []journalRow) int {
 	n := 0
 	for n < len(rows) && rows[n].Hold == rows[0].Hold && rows[n].Kind == rows[0].Kind {
 		n++

@@ -17,23 +17,23 @@ import (
 // the published checkpoints reveal that (finance.Service.CheckPublished).
 var closingChecks = []check{
 	{name: "closed days", about: "the postings of signed days are those that were signed",
-		run: checkClosedDays, whole: true},
+		run: checkClosedDays, global: true},
 	{name: "balances", about: "the balances of signed days are the sums of their postings",
-		run: checkClosedBalances, whole: true},
+		run: checkClosedBalances, global: true},
 	{name: "signed stock", about: "the chains of stock contain what was signed at the last closing",
-		run: checkClosedParts, whole: true},
+		run: checkClosedParts, global: true},
 }
 
 // leafBatchSize is the number of leaves that one query reads.
 const leafBatchSize = 50_000
 
-// ClosedRoot is the tree over the transfers of all days up to one, computed from the ledger.
+// ClosedRoot is the size and root of the Merkle tree over all transfers up to the end of a day.
 type ClosedRoot struct {
 	Size int64
 	Root tlog.Hash
 }
 
-// closedRoots computes the tree at the end of each signed day from the transfers.
+// closedRoots computes the Merkle root at the end of each of the given days.
 func closedRoots(ctx context.Context, q *db.Queries, days []db.ClosingsRow) ([]ClosedRoot, error) {
 	var edge merkle.Edge
 	roots := make([]ClosedRoot, 0, len(days))
@@ -56,8 +56,8 @@ func closedRoots(ctx context.Context, q *db.Queries, days []db.ClosingsRow) ([]C
 	return roots, nil
 }
 
-// ClosedRoots computes the tree at the end of each signed day from the current transfers. The keys are days, as
-// 2006-01-02.
+// ClosedRoots recomputes the Merkle root at the end of each signed day from the current transfers. The keys are dates
+// in the format 2006-01-02.
 func ClosedRoots(ctx context.Context, l *ledger.DB) (map[string]ClosedRoot, error) {
 	tx, err := l.SQL().BeginTx(ctx, &sql.TxOptions{Isolation: sql.LevelRepeatableRead, ReadOnly: true})
 	if err != nil {
@@ -91,14 +91,15 @@ func checkClosedDays(ctx context.Context, r *reconciler) error {
 	}
 	for i, d := range days {
 		if i == len(days)-1 {
-			r.rows(roots[i].Size)
+			r.addRows(roots[i].Size)
 		}
 		switch {
 		case roots[i].Size != d.TreeSize:
-			r.broken("day "+d.Day.Format(time.DateOnly), "until its end %d postings were signed, the ledger has %d", d.TreeSize,
+			r.addBreak("day "+d.Day.Format(time.DateOnly), "until its end %d postings were signed, the ledger has %d",
+				d.TreeSize,
 				roots[i].Size)
 		case roots[i].Root != tlog.Hash(d.TreeRoot):
-			r.broken("day "+d.Day.Format(time.DateOnly), "a posting of it or of a day before is not what was signed")
+			r.addBreak("day "+d.Day.Format(time.DateOnly), "a posting of it or of a day before is not what was signed")
 		default:
 			continue
 		}
@@ -111,7 +112,7 @@ func checkClosedDays(ctx context.Context, r *reconciler) error {
 			if c.ID == 0 {
 				row = "transfers"
 			}
-			r.broken(row, "leaf %d of the tree was another row, or none, when it was signed", c.Leaf)
+			r.addBreak(row, "leaf %d of the tree was another row, or none, when it was signed", c.Leaf)
 		}
 		break // all later days differ for the same reason
 	}
@@ -121,10 +122,10 @@ func checkClosedDays(ctx context.Context, r *reconciler) error {
 func checkClosedBalances(ctx context.Context, r *reconciler) error {
 	rows, err := r.q.ClosedBalanceBreaks(ctx, r.limit())
 	for _, b := range rows {
-		r.broken(fmt.Sprintf("day %s account %s", b.Day.Format(time.DateOnly), b.Account),
+		r.addBreak(fmt.Sprintf("day %s account %s", b.Day.Format(time.DateOnly), b.Account),
 			"debits %s and credits %s were signed, its postings are %s and %s",
-			major(b.Debits, b.Currency), major(b.Credits, b.Currency), major(b.SumDebits, b.Currency),
-			major(b.SumCredits, b.Currency))
+			formatAmount(b.Debits, b.Currency), formatAmount(b.Credits, b.Currency), formatAmount(b.SumDebits, b.Currency),
+			formatAmount(b.SumCredits, b.Currency))
 	}
 	return err
 }
@@ -132,7 +133,7 @@ func checkClosedBalances(ctx context.Context, r *reconciler) error {
 func checkClosedParts(ctx context.Context, r *reconciler) error {
 	rows, err := r.q.ClosedPartBreaks(ctx, r.limit())
 	for _, p := range rows {
-		r.broken(fmt.Sprintf("part %d", p.Part), "its batch %d is not the one that was signed on %s", p.Seq,
+		r.addBreak(fmt.Sprintf("part %d", p.Part), "its batch %d is not the one that was signed on %s", p.Seq,
 			p.Day.Format(time.DateOnly))
 	}
 	return err

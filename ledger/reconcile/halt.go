@@ -17,12 +17,12 @@ func checkHalt(ctx context.Context, r *reconciler) error {
 	if err != nil {
 		return err
 	}
-	r.rows(1)
+	r.addRows(1)
 	if !identity.HaltedAt.Valid {
 		return nil
 	}
 	deferred, err := r.q.DeferredEventCount(ctx)
-	r.broken("ledger", "sales are halted since %s: %s. Payment events stored for later: %d. %s",
+	r.addBreak("ledger", "sales are halted since %s: %s. Payment events stored for later: %d. %s",
 		identity.HaltedAt.Time.UTC().Format(time.RFC3339), identity.HaltReason, deferred, ledger.HaltRemedy)
 	return err
 }

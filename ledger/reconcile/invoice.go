@@ -16,21 +16,22 @@ func checkInvoices(ctx context.Context, r *reconciler) error {
 	if err != nil {
 		return err
 	}
-	r.rows(n)
+	r.addRows(n)
 	rows, err := r.q.BreaksOfInvoices(ctx, r.event, r.limit())
 	for _, b := range rows {
 		switch {
 		case b.Problem == "missing" && b.Number == b.Until:
-			r.broken("series "+b.Series, "number %d is missing", b.Number)
+			r.addBreak("series "+b.Series, "number %d is missing", b.Number)
 		case b.Problem == "missing":
-			r.broken("series "+b.Series, "numbers %d to %d are missing", b.Number, b.Until)
+			r.addBreak("series "+b.Series, "numbers %d to %d are missing", b.Number, b.Until)
 		case b.Problem == "counter":
-			r.broken("series "+b.Series, "its counter is %d, but a document has the number %d: the series would repeat "+
+			r.addBreak("series "+b.Series, "its counter is %d, but a document has the number %d: the series would repeat "+
 				"numbers", b.Number, b.Until)
 		default:
-			r.broken(fmt.Sprintf("invoice %s %d", b.Series, b.Number),
-				"it has %s and %s tax, but its lines have %s and %s tax (order %s)", major(b.Net, b.Currency),
-				major(b.Tax, b.Currency), major(b.LinesNet, b.Currency), major(b.LinesTax, b.Currency), b.OrderID.UUID)
+			r.addBreak(fmt.Sprintf("invoice %s %d", b.Series, b.Number),
+				"it has %s and %s tax, but its lines have %s and %s tax (order %s)", formatAmount(b.Net, b.Currency),
+				formatAmount(b.Tax, b.Currency), formatAmount(b.LinesNet, b.Currency), formatAmount(b.LinesTax, b.Currency),
+				b.OrderID.UUID)
 		}
 	}
 	return err

@@ -21,17 +21,17 @@ var moneyChecks = []check{
 	{name: "tills", about: "money taken at the desk is in one person's till, and is posted", run: checkTills},
 	{name: "loose money", about: "money that pays nothing is on its way back", run: checkLooseMoney},
 	{name: "suspense", about: "what is owed for refunds is what is on its way, to the last unit",
-		run: checkSuspense, whole: true},
+		run: checkSuspense, global: true},
 	{name: "trial balance", about: "each account's postings add up, debits and credits to the same sum",
-		run: checkTrialBalance, whole: true},
+		run: checkTrialBalance, global: true},
 }
 
-// major formats an amount in major units.
-func major(minor int64, currency string) string {
+// formatAmount formats an amount of minor units as a decimal with its currency code.
+func formatAmount(minor int64, currency string) string {
 	return money.Format(minor, currency) + " " + currency
 }
 
-// followGrace is how long the seats of a paid order may stay pinned, and a pin may outlive its order.
+// followGrace is how long the seats of a paid or ended order may stay pinned before that is a discrepancy.
 const followGrace = 30 * time.Second
 
 func checkOrders(ctx context.Context, r *reconciler) error {
@@ -39,13 +39,13 @@ func checkOrders(ctx context.Context, r *reconciler) error {
 	if err != nil {
 		return err
 	}
-	r.rows(totals.PaidSeats)
+	r.addRows(totals.PaidSeats)
 	sold, err := r.q.BreaksOfSoldOrders(ctx, r.event)
 	if err != nil {
 		return err
 	}
 	for _, s := range sold {
-		r.broken(seatRow(s.Event, s.Seat), "it is sold to order %s, which is %s or has no line for it", s.OrderID,
+		r.addBreak(seatRow(s.Event, s.Seat), "it is sold to order %s, which is %s or has no line for it", s.OrderID,
 			ledger.OrderStateName(s.State))
 	}
 	until, err := r.sellingUntil(ctx)
@@ -58,12 +58,12 @@ func checkOrders(ctx context.Context, r *reconciler) error {
 		return err
 	}
 	for _, p := range paid {
-		r.broken("orders "+p.ID.String(), "it is %s, but its seat %d is %s for it", ledger.OrderStateName(p.State),
+		r.addBreak("orders "+p.ID.String(), "it is %s, but its seat %d is %s for it", ledger.OrderStateName(p.State),
 			p.Seat, stateName(p.SeatState))
 	}
 	pins, err := r.q.BreaksOfPins(ctx, r.event, before)
 	for _, p := range pins {
-		r.broken(seatRow(p.Event, p.Seat), "it is pinned by order %s, which is %s", p.OrderID.UUID,
+		r.addBreak(seatRow(p.Event, p.Seat), "it is pinned by order %s, which is %s", p.OrderID.UUID,
 			ledger.OrderStateName(p.State))
 	}
 	return err
@@ -74,14 +74,14 @@ func checkTickets(ctx context.Context, r *reconciler) error {
 	if err != nil {
 		return err
 	}
-	r.rows(totals.Tickets)
+	r.addRows(totals.Tickets)
 	rows, err := r.q.BreaksOfTickets(ctx, r.event)
 	for _, t := range rows {
 		if t.HasTicket {
-			r.broken("orders "+t.OrderID.String(), "seat %d has a live ticket, but the order is not issued or has no such line",
-				t.Seat)
+			r.addBreak("orders "+t.OrderID.String(),
+				"seat %d has a live ticket, but the order is not issued or has no such line", t.Seat)
 		} else {
-			r.broken("orders "+t.OrderID.String(), "seat %d has no live ticket, but the order is issued", t.Seat)
+			r.addBreak("orders "+t.OrderID.String(), "seat %d has no live ticket, but the order is issued", t.Seat)
 		}
 	}
 	return err
@@ -92,12 +92,12 @@ func checkTotals(ctx context.Context, r *reconciler) error {
 	if err != nil {
 		return err
 	}
-	r.rows(totals.PaidOrders)
+	r.addRows(totals.PaidOrders)
 	rows, err := r.q.BreaksOfTotals(ctx, r.event)
 	for _, o := range rows {
-		r.broken("orders "+o.ID.String(), "it is %s with a total of %s; its lines are %s, %s was paid and %s captured",
-			ledger.OrderStateName(o.State), major(o.Total, o.Currency),
-			major(o.Lines, o.Currency), major(o.Paid, o.Currency), major(o.Captured, o.Currency))
+		r.addBreak("orders "+o.ID.String(), "it is %s with a total of %s; its lines are %s, %s was paid and %s captured",
+			ledger.OrderStateName(o.State), formatAmount(o.Total, o.Currency),
+			formatAmount(o.Lines, o.Currency), formatAmount(o.Paid, o.Currency), formatAmount(o.Captured, o.Currency))
 	}
 	return err
 }
@@ -107,15 +107,15 @@ func checkPostings(ctx context.Context, r *reconciler) error {
 	if err != nil {
 		return err
 	}
-	r.rows(totals.PaidOrders)
+	r.addRows(totals.PaidOrders)
 	rows, err := r.q.BreaksOfPostings(ctx, r.event)
 	for _, o := range rows {
-		r.broken("orders "+o.ID.String(),
+		r.addBreak("orders "+o.ID.String(),
 			"it is %s with a total of %s; %s was posted as owed and %s as settled, %s was captured; %s was posted as owed "+
 				"back, its refunded lines are %s",
-			ledger.OrderStateName(o.State), major(o.Total, o.Currency), major(o.Recognised, o.Currency),
-			major(o.Settled, o.Currency), major(o.Captured, o.Currency),
-			major(o.Returned, o.Currency), major(o.Refunded, o.Currency))
+			ledger.OrderStateName(o.State), formatAmount(o.Total, o.Currency), formatAmount(o.Recognised, o.Currency),
+			formatAmount(o.Settled, o.Currency), formatAmount(o.Captured, o.Currency),
+			formatAmount(o.Returned, o.Currency), formatAmount(o.Refunded, o.Currency))
 	}
 	return err
 }
@@ -123,10 +123,10 @@ func checkPostings(ctx context.Context, r *reconciler) error {
 func checkRefunds(ctx context.Context, r *reconciler) error {
 	rows, err := r.q.BreaksOfRefunds(ctx, r.event)
 	for _, x := range rows {
-		r.broken("refunds "+x.ID.String(),
+		r.addBreak("refunds "+x.ID.String(),
 			"it is %s with %s; its lines are %s, its order %s is %s, and a call must be under way for what is not sent", x.State,
-			major(x.Amount, x.Currency),
-			major(x.Lines, x.Currency), x.OrderID, ledger.OrderStateName(x.OrderState))
+			formatAmount(x.Amount, x.Currency),
+			formatAmount(x.Lines, x.Currency), x.OrderID, ledger.OrderStateName(x.OrderState))
 	}
 	return err
 }
@@ -136,11 +136,12 @@ func checkTills(ctx context.Context, r *reconciler) error {
 	if err != nil {
 		return err
 	}
-	r.rows(n)
+	r.addRows(n)
 	rows, err := r.q.BreaksOfTills(ctx, r.event, r.limit())
 	for _, p := range rows {
-		r.broken("payments "+p.ID.String(), "it is %s, and the tills have %s of it; %s were kept, and %s are posted",
-			major(p.Amount, p.Currency), major(p.Till, p.Currency), major(p.Kept, p.Currency), major(p.Posted, p.Currency))
+		r.addBreak("payments "+p.ID.String(), "it is %s, and the tills have %s of it; %s were kept, and %s are posted",
+			formatAmount(p.Amount, p.Currency), formatAmount(p.Till, p.Currency), formatAmount(p.Kept, p.Currency),
+			formatAmount(p.Posted, p.Currency))
 	}
 	return err
 }
@@ -148,8 +149,8 @@ func checkTills(ctx context.Context, r *reconciler) error {
 func checkLooseMoney(ctx context.Context, r *reconciler) error {
 	rows, err := r.q.BreaksOfLooseMoney(ctx, r.event)
 	for _, p := range rows {
-		r.broken("payments "+p.ID.String(), "%s is %s for order %s, but pays nothing, and no refund is under way",
-			major(p.Amount, p.Currency), p.State, p.OrderID)
+		r.addBreak("payments "+p.ID.String(), "%s is %s for order %s, but pays nothing, and no refund is under way",
+			formatAmount(p.Amount, p.Currency), p.State, p.OrderID)
 	}
 	return err
 }
@@ -158,13 +159,14 @@ func checkSuspense(ctx context.Context, r *reconciler) error {
 	rows, err := r.q.BreaksOfSuspense(ctx)
 	for _, a := range rows {
 		if a.Balance < 0 {
-			r.broken("account "+a.Account, "%s more went back than came in, and refunds of %s are on their way: stockd refund "+
-				"list shows those that were made at the provider",
-				major(-a.Balance, a.Currency), major(a.Pending, a.Currency))
+			r.addBreak("account "+a.Account, "%s more went back than came in, and refunds of %s are on their way: "+
+				"stockd refund list shows those that were made at the provider",
+				formatAmount(-a.Balance, a.Currency), formatAmount(a.Pending, a.Currency))
 			continue
 		}
-		r.broken("account "+a.Account, "%s are owed, but refunds of %s are on their way", major(a.Balance, a.Currency),
-			major(a.Pending, a.Currency))
+		r.addBreak("account "+a.Account, "%s are owed, but refunds of %s are on their way",
+			formatAmount(a.Balance, a.Currency),
+			formatAmount(a.Pending, a.Currency))
 	}
 	return err
 }
@@ -173,14 +175,14 @@ func checkSuspense(ctx context.Context, r *reconciler) error {
 // that a row was changed with the constraints disabled.
 func checkTrialBalance(ctx context.Context, r *reconciler) error {
 	rows, err := r.q.TrialBalance(ctx)
-	r.rows(int64(len(rows)))
+	r.addRows(int64(len(rows)))
 	sums := map[string]int64{}
 	for _, a := range rows {
 		sums[a.Currency] += a.Debits - a.Credits
 	}
 	for currency, sum := range sums {
 		if sum != 0 {
-			r.broken("accounts in "+currency, "debits and credits differ by %s", major(sum, currency))
+			r.addBreak("accounts in "+currency, "debits and credits differ by %s", formatAmount(sum, currency))
 		}
 	}
 	return err

@@ -10,11 +10,12 @@ import (
 	"ticketrush/ledger/db"
 )
 
-// numbered matches the event and account numbers in a discrepancy's text.
-var numbered = regexp.MustCompile(`\bevent [0-9]+\b|\baccount [0-9]{4}\b|\b[0-9]{4}:[^ ,;)]+`)
+// numberPattern matches the event and account numbers in a discrepancy's text.
+var numberPattern = regexp.MustCompile(`\bevent [0-9]+\b|\baccount [0-9]{4}\b|\b[0-9]{4}:[^ ,;)]+`)
 
-// name adds the names of the events and accounts that each discrepancy mentions, and loads the business's time zone.
-func (r *Report) name(ctx context.Context, q *db.Queries) error {
+// resolveNames adds the names of the events and accounts that each discrepancy mentions, and loads the business's time
+// zone.
+func (r *Report) resolveNames(ctx context.Context, q *db.Queries) error {
 	zone, err := q.BusinessZone(ctx, r.At)
 	if err != nil {
 		return err
@@ -42,7 +43,7 @@ func (r *Report) name(ctx context.Context, q *db.Queries) error {
 	for i := range r.Checks {
 		for j := range r.Checks[i].Breaks {
 			b := &r.Checks[i].Breaks[j]
-			for _, found := range numbered.FindAllString(b.Row+"\n"+b.Text, -1) {
+			for _, found := range numberPattern.FindAllString(b.Row+"\n"+b.Text, -1) {
 				if name := names[found]; name != "" && !slices.Contains(b.Names, name) {
 					b.Names = append(b.Names, name)
 				}

@@ -20,7 +20,7 @@ type OutsideTicket struct {
 	Seat   stock.SeatID
 }
 
-// outsideChunk is how many tickets one query looks up.
+// outsideChunk is the number of tickets that one query looks up.
 const outsideChunk = 1000
 
 // Tickets compares buyers' tickets with the ledger. Use it after a restore, which loses the tickets sold since the

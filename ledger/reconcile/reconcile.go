@@ -35,7 +35,7 @@ type Report struct {
 	Notes  []string      `json:"notes,omitempty"` // observations that are not discrepancies
 	Took   time.Duration `json:"took_ns"`
 
-	zone *time.Location // of the business
+	zone *time.Location // the business's time zone
 }
 
 // Totals are the stock's counters: Capacity = Available + Held + Paying + Sold.
@@ -47,7 +47,7 @@ type Totals struct {
 	Sold      int64 `json:"sold"`
 }
 
-// Check is the result of one check. If several checks share one reading of the ledger, the first one has its time.
+// Check is the result of one check. If several checks share a scan, its duration is attributed to the first.
 type Check struct {
 	Name   string        `json:"name"`
 	About  string        `json:"about"`
@@ -68,23 +68,23 @@ type Break struct {
 type check struct {
 	name  string
 	about string
-	// nil if its results come from shares that serve several checks; see shares
-	run   func(ctx context.Context, r *reconciler) error
-	whole bool // the check cannot be limited to one event
+	// run is nil if the check is computed by a task that serves several checks; see newTasks.
+	run    func(ctx context.Context, r *reconciler) error
+	global bool // the check cannot be limited to one event
 }
 
-// checks has all checks in the order of the report.
+// checks lists all checks in report order.
 var checks = slices.Concat(stockChecks, moneyChecks, invoiceChecks, settlementChecks, closingChecks, roomChecks,
 	haltChecks)
 
 // checksOf returns the checks for one event, or all for 0.
 func checksOf(event int32) []check {
-	return slices.DeleteFunc(slices.Clone(checks), func(c check) bool { return event != 0 && c.whole })
+	return slices.DeleteFunc(slices.Clone(checks), func(c check) bool { return event != 0 && c.global })
 }
 
-// reconciler is the state of one share: a read-only transaction on the common snapshot, and its results.
+// reconciler is the state of one task: a read-only transaction on the shared snapshot, and its results.
 type reconciler struct {
-	*tally // results of the share's first check
+	*tally // result of the task's first check
 	q      *db.Queries
 	at     time.Time // the database's time of the snapshot
 	event  int32     // 0: all
@@ -92,8 +92,8 @@ type reconciler struct {
 	found  []Check
 }
 
-// of returns the share's result for one of its checks.
-func (r *reconciler) of(name string) *tally {
+// tallyFor returns the task's result for the named check.
+func (r *reconciler) tallyFor(name string) *tally {
 	i := slices.IndexFunc(r.found, func(c Check) bool { return c.Name == name })
 	return &tally{Check: &r.found[i], maxBreaks: r.maxBreaks}
 }
@@ -107,11 +107,11 @@ type tally struct {
 	maxBreaks int32 // maximum number of discrepancies to report
 }
 
-// rows adds to the number of checked rows.
-func (t *tally) rows(n int64) { t.Rows += n }
+// addRows adds n to the number of checked rows.
+func (t *tally) addRows(n int64) { t.Rows += n }
 
-// broken records a discrepancy, unless the limit is reached.
-func (t *tally) broken(row, format string, args ...any) {
+// addBreak records a discrepancy. Beyond maxBreaks it only sets More.
+func (t *tally) addBreak(row, format string, args ...any) {
 	if len(t.Breaks) >= int(t.maxBreaks) {
 		t.More = true
 		return
@@ -119,14 +119,14 @@ func (t *tally) broken(row, format string, args ...any) {
 	t.Breaks = append(t.Breaks, Break{Row: row, Text: fmt.Sprintf(format, args...)})
 }
 
-// Run checks the whole ledger on one snapshot, on several connections. It blocks no writer, so it can run during a
-// sale.
+// Run checks the ledger in one consistent snapshot, using several connections. It blocks no writer, so it can run
+// during a sale.
 func Run(ctx context.Context, l *ledger.DB, options Options) (*Report, error) {
 	start := time.Now()
 	if options.MaxBreaks <= 0 {
 		options.MaxBreaks = 100
 	}
-	tx, err := readAll(ctx, l.SQL(), "")
+	tx, err := beginScan(ctx, l.SQL(), "")
 	if err != nil {
 		return nil, fmt.Errorf("reconcile: %w", err)
 	}
@@ -168,7 +168,7 @@ func Run(ctx context.Context, l *ledger.DB, options Options) (*Report, error) {
 		report.Notes = append(report.Notes, fmt.Sprintf("%d refunds were rejected by their provider and are still owed: "+
 			"stockd refund unpaid lists them", rejected))
 	}
-	if err := report.name(ctx, q); err != nil {
+	if err := report.resolveNames(ctx, q); err != nil {
 		return nil, fmt.Errorf("reconcile: %w", ledger.Explain(err))
 	}
 	if options.Event != 0 {

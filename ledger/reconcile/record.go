@@ -25,7 +25,7 @@ const (
 var postgresEpoch = time.Date(2000, 1, 1, 0, 0, 0, 0, time.UTC).UnixMicro()
 
 // errRecord means that a packed record does not have the expected width.
-var errRecord = errors.New("the database sent records that cannot be read")
+var errRecord = errors.New("the database returned packed records of an unexpected size")
 
 // record is the unread remainder of a packed record.
 type record []byte
@@ -38,7 +38,7 @@ func (r *record) uuid() (id uuid.UUID) {
 	return id
 }
 
-// pair reads a column with two numbers.
+// pair reads two int32 values that are packed into one int64 column.
 func (r *record) pair() (high, low int32) {
 	both := r.int64()
 	return int32(both >> 32), int32(both)
@@ -50,13 +50,13 @@ func (r *record) next(n int) []byte {
 	return b
 }
 
-// readRecords calls take with each record of a value.
-func readRecords(packed []byte, width int, take func(r record)) error {
+// readRecords calls visit with each fixed-width record in packed.
+func readRecords(packed []byte, width int, visit func(r record)) error {
 	if len(packed)%width != 0 {
 		return errRecord
 	}
 	for ; len(packed) > 0; packed = packed[width:] {
-		take(record(packed[:width]))
+		visit(record(packed[:width]))
 	}
 	return nil
 }
@@ -71,7 +71,7 @@ func (p journalPosition) before(q journalPosition) bool {
 	return p.part < q.part || p.part == q.part && p.seq < q.seq
 }
 
-// seatKey is a seat of an event.
+// seatKey identifies a seat across events.
 type seatKey struct {
 	event stock.EventID
 	seat  stock.SeatID
@@ -110,7 +110,7 @@ func readMovements(packed []byte, rows []journalRow) ([]journalRow, error) {
 	return rows, err
 }
 
-// seatRecord is a row of seats.
+// seatRecord is a row of the seats table.
 type seatRecord struct {
 	seatKey
 	state        int16
@@ -118,26 +118,26 @@ type seatRecord struct {
 	hold, order  uuid.UUID
 }
 
-func readSeats(packed []byte, take func(s *seatRecord)) error {
+func readSeats(packed []byte, visit func(s *seatRecord)) error {
 	return readRecords(packed, seatBytes, func(r record) {
-		take(&seatRecord{seatKey: r.seat(), state: r.int16(), ver: r.int32(), attempt: r.int32(),
+		visit(&seatRecord{seatKey: r.seat(), state: r.int16(), ver: r.int32(), attempt: r.int32(),
 			hold: r.uuid(), order: r.uuid()})
 	})
 }
 
-// saleRecord is a row of sales, or the same computed from the journal.
+// saleRecord is a row of the sales table, or its equivalent computed from the journal.
 type saleRecord struct {
 	seatKey
 	ver         int32
 	part        int32
-	sold, ended int64 // sequence numbers of its partition; 0: it has not ended
+	sold, ended int64 // sequence numbers in its partition; ended is 0 for an active sale
 	price       int64
 	order, hold uuid.UUID
 }
 
-func readSales(packed []byte, take func(s *saleRecord)) error {
+func readSales(packed []byte, visit func(s *saleRecord)) error {
 	return readRecords(packed, saleBytes, func(r record) {
-		take(&saleRecord{seatKey: r.seat(), ver: r.int32(), part: r.int32(), sold: r.int64(),
+		visit(&saleRecord{seatKey: r.seat(), ver: r.int32(), part: r.int32(), sold: r.int64(),
 			ended: r.int64(), price: r.int64(), order: r.uuid(), hold: r.uuid()})
 	})
 }

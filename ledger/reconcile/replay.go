@@ -27,7 +27,7 @@ type seatState struct {
 	state        int16
 	ver, attempt int32
 	hold, order  uuid.UUID
-	row          *seatRecord // its row in seats, after the comparison
+	row          *seatRecord // its row in the seats table, set by compareSeat
 	live         bool        // the sales table has an active sale of this seat
 }
 
@@ -46,18 +46,18 @@ func (y *replay) reset() {
 	clear(y.sales)
 }
 
-// take checks a movement against the previous one of the same seat, and applies it.
-func (y *replay) take(found *tally, m *journalRow) {
+// apply checks a movement against the previous one of the same seat, and applies it.
+func (y *replay) apply(found *tally, m *journalRow) {
 	was := y.seats[m.key()]
 	switch {
 	case m.Ver != was.ver+1:
-		found.broken(movementRow(m), "event %d seat %d goes from version %d to %d: movements are missing",
+		found.addBreak(movementRow(m), "event %d seat %d goes from version %d to %d: movements are missing",
 			m.Event, m.Seat, was.ver, m.Ver)
 	case m.From != was.state:
-		found.broken(movementRow(m), "event %d seat %d version %d starts %s, but the one before ended %s", m.Event, m.Seat,
+		found.addBreak(movementRow(m), "event %d seat %d version %d starts %s, but the one before ended %s", m.Event, m.Seat,
 			m.Ver, stateName(m.From), stateName(was.state))
 	case m.From > 0 && m.Hold != was.hold:
-		found.broken(movementRow(m), "event %d seat %d version %d is moved for hold %s, but belonged to hold %s", m.Event,
+		found.addBreak(movementRow(m), "event %d seat %d version %d is moved for hold %s, but belonged to hold %s", m.Event,
 			m.Seat, m.Ver, m.Hold, was.hold)
 	}
 	y.seats[m.key()] = seatState{state: m.To, ver: m.Ver, attempt: m.Attempt, hold: m.Hold, order: m.Order}
@@ -72,10 +72,10 @@ func (y *replay) take(found *tally, m *journalRow) {
 	}
 }
 
-// seat compares a row of seats with the replayed one.
-func (y *replay) seat(found *tally, s *seatRecord) {
+// compareSeat compares a row of the seats table with the replayed state.
+func (y *replay) compareSeat(found *tally, s *seatRecord) {
 	now, moved := y.seats[s.seatKey]
-	broken := func(format string, args ...any) { found.broken(seatRow(s.event, s.seat), format, args...) }
+	broken := func(format string, args ...any) { found.addBreak(seatRow(s.event, s.seat), format, args...) }
 	switch {
 	case !moved:
 		broken("it is %s at version %d, but the journal has no movement of it", stateName(s.state), s.ver)
@@ -92,10 +92,10 @@ func (y *replay) seat(found *tally, s *seatRecord) {
 	y.seats[s.seatKey] = now
 }
 
-// sale compares a row of sales with the movements that began and ended it, and a live one with its seat. Call it after
-// seat.
-func (y *replay) sale(found *tally, s *saleRecord) {
-	broken := func(format string, args ...any) { found.broken(saleRow(s.event, s.seat, s.ver), format, args...) }
+// compareSale compares a row of the sales table with the movements that began and ended the sale, and an active sale
+// with its seat. Call it after compareSeat.
+func (y *replay) compareSale(found *tally, s *saleRecord) {
+	broken := func(format string, args ...any) { found.addBreak(saleRow(s.event, s.seat, s.ver), format, args...) }
 	key := saleKey{s.seatKey, s.ver}
 	j := y.sales[key]
 	delete(y.sales, key)
@@ -140,14 +140,14 @@ func (y *replay) reportMissing(seats, sales *tally) {
 	slices.SortFunc(gone, seatKey.compare)
 	for _, key := range gone {
 		now := y.seats[key]
-		seats.broken(seatRow(key.event, key.seat),
+		seats.addBreak(seatRow(key.event, key.seat),
 			"the journal has it up to version %d (%s), but there is no such seat, or it was never touched",
 			now.ver, stateName(now.state))
 	}
 	slices.SortFunc(unsold, seatKey.compare)
 	for _, key := range unsold {
 		s := y.seats[key].row
-		sales.broken(seatRow(key.event, key.seat), "it is sold at version %d to order %s, but has no live sale", s.ver,
+		sales.addBreak(seatRow(key.event, key.seat), "it is sold at version %d to order %s, but has no live sale", s.ver,
 			s.order)
 	}
 	missing := make([]saleKey, 0, len(y.sales))
@@ -157,7 +157,7 @@ func (y *replay) reportMissing(seats, sales *tally) {
 	slices.SortFunc(missing, func(a, b saleKey) int { return cmp.Or(a.compare(b.seatKey), cmp.Compare(a.ver, b.ver)) })
 	for _, key := range missing {
 		j := y.sales[key]
-		sales.broken(saleRow(key.event, key.seat, key.ver),
+		sales.addBreak(saleRow(key.event, key.seat, key.ver),
 			"the journal sold it at sequence %d to order %s, but there is no such sale", j.sold, j.order)
 	}
 }

@@ -95,7 +95,7 @@ func (r *Report) WriteJSON(w io.Writer) error {
 	return encoder.Encode(r)
 }
 
-// errWriter keeps the first error.
+// errWriter records the first write error and skips all later writes.
 type errWriter struct {
 	w   io.Writer
 	err error

@@ -7,29 +7,29 @@ func checkChargebacks(ctx context.Context, r *reconciler) error {
 	if err != nil {
 		return err
 	}
-	r.rows(n)
+	r.addRows(n)
 	rows, err := r.q.BreaksOfChargebacks(ctx, r.event, r.limit())
 	for _, d := range rows {
-		r.broken("disputes "+d.ID.String(), "it has ended lines of order %s for %s, but %s is reversed; stockd migrate "+
-			"posts the reversals that an earlier version omitted", d.OrderID, major(d.Lines, d.Currency),
-			major(d.Posted, d.Currency))
+		r.addBreak("disputes "+d.ID.String(), "it has ended lines of order %s for %s, but %s is reversed; stockd migrate "+
+			"posts the reversals that an earlier version omitted", d.OrderID, formatAmount(d.Lines, d.Currency),
+			formatAmount(d.Posted, d.Currency))
 	}
 	return err
 }
 
 func checkDeferred(ctx context.Context, r *reconciler) error {
 	rows, err := r.q.DeferredBalances(ctx, r.event)
-	r.rows(int64(len(rows)))
+	r.addRows(int64(len(rows)))
 	for _, a := range rows {
 		switch {
 		case a.Balance == a.Pending:
 		case a.Cancelled:
-			r.broken("account "+a.Account, "its event is cancelled, but %s is deferred, and the tickets that are not "+
-				"refunded yet account for %s", major(a.Balance, a.Currency), major(a.Pending, a.Currency))
+			r.addBreak("account "+a.Account, "its event is cancelled, but %s is deferred, and the tickets that are not "+
+				"refunded yet account for %s", formatAmount(a.Balance, a.Currency), formatAmount(a.Pending, a.Currency))
 		default:
-			r.broken("account "+a.Account, "its event is recognised, but %s is deferred, and later sales account for %s; "+
-				"stockd organiser recognise %s posts the balance", major(a.Balance, a.Currency),
-				major(a.Pending, a.Currency), a.Slug)
+			r.addBreak("account "+a.Account, "its event is recognised, but %s is deferred, and later sales account for %s; "+
+				"stockd organiser recognise %s posts the balance", formatAmount(a.Balance, a.Currency),
+				formatAmount(a.Pending, a.Currency), a.Slug)
 		}
 	}
 	return err

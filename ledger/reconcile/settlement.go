@@ -12,11 +12,11 @@ import (
 // event's orders are compared.
 var settlementChecks = []check{
 	{name: "settlement", about: "what providers settled is what was captured, refunded and disputed, or is in transit"},
-	{name: "payouts", about: "what a provider paid out together adds up to its payout", run: checkPayouts, whole: true},
-	{name: "clearing", about: "each clearing account is explained to the last unit", whole: true},
+	{name: "payouts", about: "what a provider paid out together adds up to its payout", run: checkPayouts, global: true},
+	{name: "clearing", about: "each clearing account is explained to the last unit", global: true},
 }
 
-// verdicts explains the verdicts of v_settlement_breaks.
+// verdicts maps each verdict of v_settlement_breaks to its explanation.
 var verdicts = map[string]string{
 	"missing_in_settlement": "the ledger has it for longer than seven days, and no settlement file names it",
 	"missing_in_ledger":     "the provider settled it, and the ledger knows no such payment",
@@ -27,7 +27,7 @@ var verdicts = map[string]string{
 	"orphan":                "money of an unknown payment that was not refunded",
 }
 
-// providerChecks share one reading of v_settlement_breaks.
+// providerChecks are computed together, from one scan of v_settlement_breaks.
 var providerChecks = []string{"settlement", "clearing"}
 
 func checkProviders(ctx context.Context, r *reconciler) error {
@@ -37,18 +37,18 @@ func checkProviders(ctx context.Context, r *reconciler) error {
 	}
 	broken := false
 	for _, s := range sums {
-		r.rows(s.N)
+		r.addRows(s.N)
 		broken = broken || (s.Verdict != "matched" && s.Verdict != "in_transit")
 	}
 	if broken {
-		if err := nameSettlementBreaks(ctx, r); err != nil {
+		if err := reportSettlementBreaks(ctx, r); err != nil {
 			return err
 		}
 	}
-	return checkClearing(ctx, r, r.of("clearing"), sums)
+	return checkClearing(ctx, r, r.tallyFor("clearing"), sums)
 }
 
-func nameSettlementBreaks(ctx context.Context, r *reconciler) error {
+func reportSettlementBreaks(ctx context.Context, r *reconciler) error {
 	rows, err := r.q.SettlementBreaks(ctx, r.event, r.limit())
 	for _, b := range rows {
 		var sides []string
@@ -58,7 +58,8 @@ func nameSettlementBreaks(ctx context.Context, r *reconciler) error {
 		}{{"captured", "settled", b.Captured, b.Settled}, {"refunded", "settled", b.Refunded, b.SettledRefunded},
 			{"disputed", "settled", b.Disputed, b.SettledDisputed}} {
 			if s.ours == "captured" || s.a != 0 || s.b != 0 {
-				sides = append(sides, fmt.Sprintf("%s %s, %s %s", s.ours, major(s.a, b.Currency), s.theirs, major(s.b, b.Currency)))
+				sides = append(sides, fmt.Sprintf("%s %s, %s %s", s.ours, formatAmount(s.a, b.Currency), s.theirs,
+					formatAmount(s.b, b.Currency)))
 			}
 		}
 		text := fmt.Sprintf("%s: %s (%s", strings.ReplaceAll(b.Verdict, "_", " "),
@@ -69,7 +70,7 @@ func nameSettlementBreaks(ctx context.Context, r *reconciler) error {
 		if b.Lines != "" {
 			text += "; " + b.Lines
 		}
-		r.broken(fmt.Sprintf("payment %s %s", b.Provider, b.ProviderRef), "%s)", text)
+		r.addBreak(fmt.Sprintf("payment %s %s", b.Provider, b.ProviderRef), "%s)", text)
 	}
 	return err
 }
@@ -81,7 +82,7 @@ func checkClearing(ctx context.Context, r *reconciler, found *tally, sums []db.S
 	if err != nil {
 		return err
 	}
-	found.rows(int64(len(accounts)))
+	found.addRows(int64(len(accounts)))
 	for _, a := range accounts {
 		var inTransit, broken int64
 		for _, s := range sums {
@@ -94,16 +95,17 @@ func checkClearing(ctx context.Context, r *reconciler, found *tally, sums []db.S
 			}
 		}
 		if rest := a.Balance - inTransit - broken - a.AtProvider; rest != 0 {
-			found.broken("account 1100:"+a.Provider,
+			found.addBreak("account 1100:"+a.Provider,
 				"its balance is %s; %s are in transit, %s at the provider, %s in breaks, and %s are unexplained",
-				major(a.Balance, a.Currency), major(inTransit, a.Currency), major(a.AtProvider, a.Currency),
-				major(broken, a.Currency), major(rest, a.Currency))
+				formatAmount(a.Balance, a.Currency), formatAmount(inTransit, a.Currency), formatAmount(a.AtProvider, a.Currency),
+				formatAmount(broken, a.Currency), formatAmount(rest, a.Currency))
 		}
 	}
 	unknown, err := r.q.ClearingUnknown(ctx, r.limit())
 	for _, u := range unknown {
-		found.broken(fmt.Sprintf("transfers %d", u.Transfer),
-			"%s on 1100:%s for %s, which names no payment and no settlement", major(u.Amount, u.Currency), u.Provider, u.Source)
+		found.addBreak(fmt.Sprintf("transfers %d", u.Transfer),
+			"%s on 1100:%s for %s, which names no payment and no settlement", formatAmount(u.Amount, u.Currency), u.Provider,
+			u.Source)
 	}
 	return err
 }
@@ -113,11 +115,11 @@ func checkPayouts(ctx context.Context, r *reconciler) error {
 	if err != nil {
 		return err
 	}
-	r.rows(n)
+	r.addRows(n)
 	rows, err := r.q.PayoutBreaks(ctx, r.limit())
 	for _, p := range rows {
-		r.broken(fmt.Sprintf("payout %s %s", p.Provider, p.Payout), "%s were paid out, but its lines add up to %s",
-			major(p.Paid, p.Currency), major(p.Net, p.Currency))
+		r.addBreak(fmt.Sprintf("payout %s %s", p.Provider, p.Payout), "%s were paid out, but its lines add up to %s",
+			formatAmount(p.Paid, p.Currency), formatAmount(p.Net, p.Currency))
 	}
 	return err
 }

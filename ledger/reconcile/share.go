@@ -21,8 +21,8 @@ const readSettings = "SET LOCAL plan_cache_mode = auto; SET LOCAL work_mem = '64
 	"max_parallel_workers_per_gather = 0; " +
 	"SET LOCAL idle_in_transaction_session_timeout = 0; SET LOCAL statement_timeout = 0; "
 
-// readAll begins a transaction for reading whole tables, on the given snapshot, or on a new one for "".
-func readAll(ctx context.Context, pool *sql.DB, snapshot string) (*sql.Tx, error) {
+// beginScan begins a read-only transaction for full table scans. It imports snapshot unless that is empty.
+func beginScan(ctx context.Context, pool *sql.DB, snapshot string) (*sql.Tx, error) {
 	tx, err := pool.BeginTx(ledger.WithoutTimeout(ctx), &sql.TxOptions{Isolation: sql.LevelRepeatableRead, ReadOnly: true})
 	if err != nil {
 		return nil, ledger.Explain(err)
@@ -48,65 +48,65 @@ const (
 		"LOCAL enable_bitmapscan = off"
 )
 
-// share is a unit of work for one connection: one check, or a subset of the rows of several checks.
-type share struct {
-	of    []string // names of the checks
-	plans string
-	run   func(context.Context, *reconciler) error
-	found []Check
-	err   error
+// task is a unit of work for one connection: one check, or a subset of the rows of several checks.
+type task struct {
+	checks []string // names of the checks
+	plans  string
+	run    func(context.Context, *reconciler) error
+	found  []Check
+	err    error
 }
 
-// shares returns all shares, the longest first.
-func shares(event int32) (all []*share) {
-	for i := range walkShares {
-		all = append(all, &share{of: journalChecks, plans: byIndex, run: walkJournal(i)})
+// newTasks returns all tasks, the slowest first.
+func newTasks(event int32) (all []*task) {
+	for i := range walkShards {
+		all = append(all, &task{checks: journalChecks, plans: byIndex, run: walkJournal(i)})
 	}
-	all = append(all, &share{of: providerChecks, plans: anyPlan, run: checkProviders})
+	all = append(all, &task{checks: providerChecks, plans: anyPlan, run: checkProviders})
 	for _, c := range checksOf(event) {
 		if c.run != nil {
-			all = append(all, &share{of: []string{c.name}, plans: anyPlan, run: c.run})
+			all = append(all, &task{checks: []string{c.name}, plans: anyPlan, run: c.run})
 		}
 	}
 	return all
 }
 
-// runChecks runs all shares, on one more connection than there are CPUs, because connections also wait for I/O. They
-// use the snapshot of tx, and copy their initial state from like.
-func runChecks(ctx context.Context, pool *sql.DB, tx *sql.Tx, like reconciler) ([]Check, error) {
+// runChecks runs all tasks in the snapshot of tx, each with a copy of base. It uses one connection more than there are
+// CPUs, because connections also wait for I/O.
+func runChecks(ctx context.Context, pool *sql.DB, tx *sql.Tx, base reconciler) ([]Check, error) {
 	var rows db.StockRowsRow
-	all := append(shares(like.event), &share{of: []string{"chain"}, plans: anyPlan,
+	all := append(newTasks(base.event), &task{checks: []string{"chain"}, plans: anyPlan,
 		run: func(ctx context.Context, r *reconciler) (err error) {
 			rows, err = r.q.StockRows(ctx, r.event)
 			return err
 		}})
 	connections := min(runtime.GOMAXPROCS(0)+1, len(all))
-	if most := pool.Stats().MaxOpenConnections; most > 0 {
-		connections = min(connections, most-1)
+	if limit := pool.Stats().MaxOpenConnections; limit > 0 {
+		connections = min(connections, limit-1)
 	}
-	like.totals = sync.OnceValues(func() (db.OrderTotalsRow, error) { return db.New(tx).OrderTotals(ctx, like.event) })
+	base.totals = sync.OnceValues(func() (db.OrderTotalsRow, error) { return db.New(tx).OrderTotals(ctx, base.event) })
 	if connections < 2 {
 		for _, s := range all {
-			s.work(ctx, tx, like)
+			s.execute(ctx, tx, base)
 		}
-	} else if err := runParallel(ctx, pool, tx, connections, all, like); err != nil {
+	} else if err := runParallel(ctx, pool, tx, connections, all, base); err != nil {
 		return nil, err
 	}
-	found, err := mergeResults(all, checksOf(like.event), like.maxBreaks)
+	found, err := mergeResults(all, checksOf(base.event), base.maxBreaks)
 	if err != nil {
 		return nil, err
 	}
-	checkSeen(&rows, found, like.event, like.maxBreaks)
+	checkCoverage(&rows, found, base.event, base.maxBreaks)
 	return found, nil
 }
 
-// runParallel runs shares on their own connections.
-func runParallel(ctx context.Context, pool *sql.DB, tx *sql.Tx, connections int, all []*share, like reconciler) error {
+// runParallel distributes the tasks over the given number of connections.
+func runParallel(ctx context.Context, pool *sql.DB, tx *sql.Tx, connections int, all []*task, base reconciler) error {
 	snapshot, err := db.New(tx).SnapshotExport(ctx)
 	if err != nil {
-		return fmt.Errorf("its snapshot: %w", ledger.Explain(err))
+		return fmt.Errorf("snapshot export: %w", ledger.Explain(err))
 	}
-	next := make(chan *share, len(all))
+	next := make(chan *task, len(all))
 	for _, s := range all {
 		next <- s
 	}
@@ -115,14 +115,14 @@ func runParallel(ctx context.Context, pool *sql.DB, tx *sql.Tx, connections int,
 	failed := make(chan error, connections)
 	for range connections {
 		group.Go(func() {
-			own, err := readAll(ctx, pool, snapshot)
+			own, err := beginScan(ctx, pool, snapshot)
 			if err != nil {
-				failed <- fmt.Errorf("another connection: %w", err)
+				failed <- fmt.Errorf("worker connection: %w", err)
 				return
 			}
 			defer own.Rollback()
 			for s := range next {
-				s.work(ctx, own, like)
+				s.execute(ctx, own, base)
 			}
 		})
 	}
@@ -135,28 +135,28 @@ func runParallel(ctx context.Context, pool *sql.DB, tx *sql.Tx, connections int,
 	}
 }
 
-func (s *share) work(ctx context.Context, tx *sql.Tx, r reconciler) {
+func (s *task) execute(ctx context.Context, tx *sql.Tx, r reconciler) {
 	start := time.Now()
-	for _, name := range s.of {
+	for _, name := range s.checks {
 		s.found = append(s.found, Check{Name: name})
 	}
 	r.q, r.found = db.New(tx), s.found
-	r.tally = r.of(s.of[0])
+	r.tally = r.tallyFor(s.checks[0])
 	if _, s.err = tx.ExecContext(ctx, s.plans); s.err == nil {
 		s.err = s.run(ctx, &r)
 	}
 	s.found[0].Took = time.Since(start)
 }
 
-// mergeResults combines the results of all shares for each check. Took is the sum of their times.
-func mergeResults(all []*share, checks []check, most int32) ([]Check, error) {
+// mergeResults combines the results of all tasks for each check. Took is the sum of their durations.
+func mergeResults(all []*task, checks []check, limit int32) ([]Check, error) {
 	out := make([]Check, len(checks))
 	for i, c := range checks {
 		out[i] = Check{Name: c.name, About: c.about, Breaks: []Break{}}
 	}
 	for _, s := range all {
 		if s.err != nil {
-			return nil, fmt.Errorf("%s: %w", s.of[0], ledger.Explain(s.err))
+			return nil, fmt.Errorf("%s: %w", s.checks[0], ledger.Explain(s.err))
 		}
 		for _, found := range s.found {
 			i := slices.IndexFunc(out, func(c Check) bool { return c.Name == found.Name })
@@ -168,8 +168,8 @@ func mergeResults(all []*share, checks []check, most int32) ([]Check, error) {
 			c.Took += found.Took
 			c.Breaks = append(c.Breaks, found.Breaks...)
 			c.More = c.More || found.More
-			if len(c.Breaks) > int(most) {
-				c.Breaks, c.More = c.Breaks[:most], true
+			if len(c.Breaks) > int(limit) {
+				c.Breaks, c.More = c.Breaks[:limit], true
 			}
 		}
 	}

@@ -27,7 +27,7 @@ var stockChecks = []check{
 		"has ended half done", run: checkAllocations},
 }
 
-// stateNames has the names of a seat's states.
+// stateNames maps seat states to their names.
 var stateNames = [...]string{"available", "held", "paying", "sold"}
 
 func stateName(s int16) string {
@@ -62,14 +62,14 @@ func checkSegments(ctx context.Context, r *reconciler) error {
 	if err != nil {
 		return err
 	}
-	r.rows(n)
+	r.addRows(n)
 	rows, err := r.q.ReconcileSegments(ctx, r.event, r.limit())
 	for _, s := range rows {
 		kind := "seats"
 		if s.Area {
 			kind = "units"
 		}
-		r.broken(segmentRow(s.Event, s.Segment),
+		r.addBreak(segmentRow(s.Event, s.Segment),
 			"capacity %d, counters held %d paying %d sold %d, but its %s are available %d held %d paying %d sold %d",
 			s.Capacity, s.Held, s.Paying, s.Sold, kind, s.SeatsAvailable, s.SeatsHeld, s.SeatsPaying, s.SeatsSold)
 	}
@@ -81,16 +81,16 @@ func checkSequences(ctx context.Context, r *reconciler) error {
 	if err != nil {
 		return err
 	}
-	r.rows(n)
+	r.addRows(n)
 	rows, err := r.q.ReconcileSequences(ctx, r.limit())
 	for _, p := range rows {
 		row := fmt.Sprintf("part %d", p.Part)
 		if p.AppliedSeq != p.LastSeq || p.AppliedSeq != p.Batches {
-			r.broken(row, "applied_seq is %d, but flush_batches has %d batches and ends at %d",
+			r.addBreak(row, "applied_seq is %d, but flush_batches has %d batches and ends at %d",
 				p.AppliedSeq, p.Batches, p.LastSeq)
 			continue
 		}
-		r.broken(row, "epoch is %d, of which %d came from restores, but part_epochs has %d claims and ends at %d", p.Epoch,
+		r.addBreak(row, "epoch is %d, of which %d came from restores, but part_epochs has %d claims and ends at %d", p.Epoch,
 			p.Jumped, p.Claims, p.LastEpoch)
 	}
 	return err
@@ -101,17 +101,17 @@ func checkHolds(ctx context.Context, r *reconciler) error {
 	if err != nil {
 		return err
 	}
-	r.rows(n)
+	r.addRows(n)
 	rows, err := r.q.ReconcileHolds(ctx, r.limit(), r.event)
 	for _, h := range rows {
 		row := fmt.Sprintf("holds %s (event %d segment %d)", h.ID, h.Event, h.Segment)
 		switch {
 		case h.State < 0:
-			r.broken(row, "%d seats are held and %d sold for it, but there is no such hold", h.Kept, h.Sold)
+			r.addBreak(row, "%d seats are held and %d sold for it, but there is no such hold", h.Kept, h.Sold)
 		case h.State == 1:
-			r.broken(row, "it is live with %d seats, but %d seats are held or paid for it", h.Quantity, h.Kept)
+			r.addBreak(row, "it is live with %d seats, but %d seats are held or paid for it", h.Quantity, h.Kept)
 		default:
-			r.broken(row, "it has ended, but %d seats are still held or paid for it", h.Kept)
+			r.addBreak(row, "it has ended, but %d seats are still held or paid for it", h.Kept)
 		}
 	}
 	if err != nil {
@@ -125,10 +125,10 @@ func checkQuota(ctx context.Context, r *reconciler) error {
 	if err != nil {
 		return err
 	}
-	r.rows(n)
+	r.addRows(n)
 	rows, err := r.q.ReconcileQuota(ctx, r.limit(), r.event)
 	for _, q := range rows {
-		r.broken(fmt.Sprintf("quota event %d dimension %d key %s", q.Event, q.Dimension, q.Key),
+		r.addBreak(fmt.Sprintf("quota event %d dimension %d key %s", q.Event, q.Dimension, q.Key),
 			"the counter is %d, but live holds and sales make %d", q.Counter, q.Due)
 	}
 	if err != nil {
@@ -136,7 +136,7 @@ func checkQuota(ctx context.Context, r *reconciler) error {
 	}
 	seats, err := r.q.ReconcileDocuments(ctx, r.event, r.limit())
 	for _, s := range seats {
-		r.broken(fmt.Sprintf("holds %s (event %d)", s.ID, s.Event),
+		r.addBreak(fmt.Sprintf("holds %s (event %d)", s.ID, s.Event),
 			"%d of its documents stand for its seat %d: what that gives back is not known", s.Documents, s.Seat)
 	}
 	return err
@@ -149,16 +149,18 @@ func checkWide(ctx context.Context, r *reconciler) error {
 		row := fmt.Sprintf("holds %s (event %d, over several segments)", h.ID, h.Event)
 		switch {
 		case h.Elsewhere > 0:
-			r.broken(row, "%d of its seats are in segments that are not its", h.Elsewhere)
+			r.addBreak(row, "%d of its seats are in segments that are not its", h.Elsewhere)
 		case h.Former > 0:
-			r.broken(row, "it was decided at try %d a while ago, but %d seats are still kept for earlier tries", h.Try, h.Former)
+			r.addBreak(row, "it was decided at try %d a while ago, but %d seats are still kept for earlier tries", h.Try,
+				h.Former)
 		case stock.HoldState(h.State) == stock.HoldTrying:
-			r.broken(row, "it is being tried (try %d) for longer than it may, or with more than its %d seats: %d held, %d sold",
+			r.addBreak(row,
+				"it is being tried (try %d) for longer than it may, or with more than its %d seats: %d held, %d sold",
 				h.Try, h.Quantity, h.Kept, h.Sold)
 		case stock.HoldState(h.State) == stock.HoldHeld:
-			r.broken(row, "it is held with %d seats, but %d are held or paid for it, and %d sold", h.Quantity, h.Kept, h.Sold)
+			r.addBreak(row, "it is held with %d seats, but %d are held or paid for it, and %d sold", h.Quantity, h.Kept, h.Sold)
 		default:
-			r.broken(row, "it was dropped or has ended a while ago, but %d seats are still held or paid for it, and %d sold",
+			r.addBreak(row, "it was dropped or has ended a while ago, but %d seats are still held or paid for it, and %d sold",
 				h.Kept, h.Sold)
 		}
 	}
@@ -170,13 +172,13 @@ func checkGrants(ctx context.Context, r *reconciler) error {
 	if err != nil {
 		return err
 	}
-	r.rows(n)
+	r.addRows(n)
 	segments, err := r.q.ReconcileGrants(ctx, r.event, r.limit())
 	if err != nil {
 		return err
 	}
 	for _, s := range segments {
-		r.broken(segmentRow(s.Event, s.Segment), "it opened with %d and its grants make %+d, but its capacity is %d",
+		r.addBreak(segmentRow(s.Event, s.Segment), "it opened with %d and its grants make %+d, but its capacity is %d",
 			s.Opened, s.Moved, s.Capacity)
 	}
 	areas, err := r.q.ReconcileAreas(ctx, r.event, r.limit())
@@ -184,12 +186,12 @@ func checkGrants(ctx context.Context, r *reconciler) error {
 		return err
 	}
 	for _, a := range areas {
-		r.broken(fmt.Sprintf("segments event %d of home %d", a.Event, a.Home),
+		r.addBreak(fmt.Sprintf("segments event %d of home %d", a.Event, a.Home),
 			"they opened with %d, but have %d and %d are under way", a.Opened, a.Capacity, a.UnderWay)
 	}
 	grants, err := r.q.ReconcileGrantBatches(ctx, r.event, r.limit())
 	for _, g := range grants {
-		r.broken(fmt.Sprintf("grants %s", g.ID),
+		r.addBreak(fmt.Sprintf("grants %s", g.ID),
 			"event %d, %d places from segment %d to %d: the segments are not of one area, or there is no batch that gave or "+
 				"took it",
 			g.Event, g.N, g.FromSeg, g.ToSeg)

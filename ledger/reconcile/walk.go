@@ -7,43 +7,43 @@ import (
 	"ticketrush/ledger/db"
 )
 
-// A walk reads the journal once, partition by partition in the order of writing. Like a node that takes a partition
-// over, it verifies the chain and replays the movements; then it compares the result with the seats and the sales. A
-// seat never changes its partition, so only the seats of some partitions are in memory.
+// A walk reads the journal once, partition by partition in commit order. Like a node that takes over a partition, it
+// verifies the hash chain and replays the movements; then it compares the result with the seats and the sales. A seat
+// never changes its partition, so only one group of partitions is in memory at a time.
 
-// journalChecks are the checks of a walk. Its time counts for the first one.
+// journalChecks are the checks that a walk computes. Its duration is attributed to the first.
 var journalChecks = []string{"chain", "movements", "seats", "epochs", "sales"}
 
 const (
-	// walkShares is the number of shares into which the partitions are divided, by number of batches.
-	walkShares = 4
-	// groupBatches is how many batches a group of partitions may have. Groups save queries for small partitions.
+	// walkShards is the number of walks over which the partitions are divided, balanced by batch count.
+	walkShards = 4
+	// groupBatches limits the batches in a group of partitions. Grouping saves queries for small partitions.
 	groupBatches = 2000
 	// pageBatches limits the batches whose movements are in memory at once.
 	pageBatches = 500
 )
 
-// walk is the state of a walk over one share's partitions.
+// walk is the state of a walk over one shard of the partitions.
 type walk struct {
-	r                                       *reconciler
-	chain, movements, seats, epochs, saleOf *tally
-	rows                                    []journalRow
-	replay                                  replay
+	r                                      *reconciler
+	chain, movements, seats, epochs, sales *tally
+	rows                                   []journalRow
+	replay                                 replay
 }
 
-// walkJournal returns the walk over a share of the partitions.
-func walkJournal(share int) func(context.Context, *reconciler) error {
+// walkJournal returns a function that walks one shard of the partitions.
+func walkJournal(shard int) func(context.Context, *reconciler) error {
 	return func(ctx context.Context, r *reconciler) error {
 		parts, err := r.q.ReconcileParts(ctx, r.event)
 		if err != nil {
 			return err
 		}
 		w := walk{
-			r: r, chain: r.of("chain"), movements: r.of("movements"), seats: r.of("seats"),
-			epochs: r.of("epochs"), saleOf: r.of("sales"),
+			r: r, chain: r.tallyFor("chain"), movements: r.tallyFor("movements"), seats: r.tallyFor("seats"),
+			epochs: r.tallyFor("epochs"), sales: r.tallyFor("sales"),
 			replay: newReplay(),
 		}
-		parts = shareOf(parts, share)
+		parts = shardPartitions(parts, shard)
 		for len(parts) > 0 {
 			n, batches := 1, parts[0].AppliedSeq
 			// Partitions of other events may lie between those of one event.
@@ -52,7 +52,7 @@ func walkJournal(share int) func(context.Context, *reconciler) error {
 				batches += parts[n].AppliedSeq
 				n++
 			}
-			if err := w.group(ctx, parts[:n]); err != nil {
+			if err := w.checkGroup(ctx, parts[:n]); err != nil {
 				return err
 			}
 			parts = parts[n:]
@@ -61,19 +61,19 @@ func walkJournal(share int) func(context.Context, *reconciler) error {
 	}
 }
 
-// shareOf returns the adjacent partitions of a share, with about the same number of batches each.
-func shareOf(parts []db.ReconcilePartsRow, share int) []db.ReconcilePartsRow {
+// shardPartitions returns the contiguous partitions of a shard. All shards have about the same number of batches.
+func shardPartitions(parts []db.ReconcilePartsRow, shard int) []db.ReconcilePartsRow {
 	var all, before int64
 	for _, p := range parts {
 		all += p.AppliedSeq + 1
 	}
 	first, end := len(parts), len(parts)
 	for i, p := range parts {
-		of := int(before * walkShares / max(all, 1))
-		if of == share && first == len(parts) {
+		of := int(before * walkShards / max(all, 1))
+		if of == shard && first == len(parts) {
 			first = i
 		}
-		if of > share {
+		if of > shard {
 			end = i
 			break
 		}
@@ -82,10 +82,10 @@ func shareOf(parts []db.ReconcilePartsRow, share int) []db.ReconcilePartsRow {
 	return parts[min(first, end):end]
 }
 
-// group walks adjacent partitions. Those between them are empty.
-func (w *walk) group(ctx context.Context, parts []db.ReconcilePartsRow) error {
+// checkGroup checks a contiguous range of partitions. Those in the range that are not in parts are empty.
+func (w *walk) checkGroup(ctx context.Context, parts []db.ReconcilePartsRow) error {
 	first, last := parts[0].Part, parts[len(parts)-1].Part
-	tenures, err := readTenures(ctx, w.r, first, last)
+	epochs, err := readEpochHistory(ctx, w.r, first, last)
 	if err != nil {
 		return err
 	}
@@ -109,15 +109,15 @@ func (w *walk) group(ctx context.Context, parts []db.ReconcilePartsRow) error {
 		if w.rows, err = readMovements(packed, w.rows[:0]); err != nil {
 			return err
 		}
-		w.page(&c, tenures, batches)
+		w.checkPage(&c, epochs, batches)
 		after = to
 	}
 	c.finish()
 	return w.compare(ctx, first, last)
 }
 
-// page checks some batches and all movements up to the last of them.
-func (w *walk) page(c *chain, tenures tenures, batches []db.BatchPageRow) {
+// checkPage checks a page of batches and all movements up to the last of them.
+func (w *walk) checkPage(c *chain, epochs epochHistory, batches []db.BatchPageRow) {
 	rows := w.rows
 	for i := range batches {
 		b := &batches[i]
@@ -126,40 +126,40 @@ func (w *walk) page(c *chain, tenures tenures, batches []db.BatchPageRow) {
 		for n < len(rows) && rows[n].before(at) {
 			n++
 		}
-		w.orphans(rows[:n])
+		w.reportOrphans(rows[:n])
 		rows, n = rows[n:], 0
 		for n < len(rows) && rows[n].journalPosition == at {
 			n++
 		}
-		c.batch(b)
-		c.movements(b, rows[:n])
-		w.epochs.rows(1)
-		tenures.batch(w.epochs, b)
+		c.checkBatch(b)
+		c.checkMovements(b, rows[:n])
+		w.epochs.addRows(1)
+		epochs.checkBatch(w.epochs, b)
 		for j := range rows[:n] {
 			if m := &rows[j]; m.epoch != b.Epoch {
-				w.epochs.broken(movementRow(m), "it says epoch %d, its batch says %d", m.epoch, b.Epoch)
+				w.epochs.addBreak(movementRow(m), "it says epoch %d, its batch says %d", m.epoch, b.Epoch)
 			}
 		}
-		w.take(rows[:n])
+		w.replayRows(rows[:n])
 		rows = rows[n:]
 	}
-	w.orphans(rows)
+	w.reportOrphans(rows)
 }
 
-// orphans reports movements without a batch.
-func (w *walk) orphans(rows []journalRow) {
+// reportOrphans reports movements without a batch, and replays them.
+func (w *walk) reportOrphans(rows []journalRow) {
 	for i := range rows {
-		w.epochs.broken(movementRow(&rows[i]), "there is no batch %d of partition %d", rows[i].seq, rows[i].part)
+		w.epochs.addBreak(movementRow(&rows[i]), "there is no batch %d of partition %d", rows[i].seq, rows[i].part)
 	}
-	w.take(rows)
+	w.replayRows(rows)
 }
 
-// take replays movements.
-func (w *walk) take(rows []journalRow) {
+// replayRows replays the movements that belong to the checked event, or all if there is no filter.
+func (w *walk) replayRows(rows []journalRow) {
 	for i := range rows {
 		if m := &rows[i]; w.r.event == 0 || m.Event == w.r.event {
-			w.movements.rows(1)
-			w.replay.take(w.movements, m)
+			w.movements.addRows(1)
+			w.replay.apply(w.movements, m)
 		}
 	}
 }
@@ -171,8 +171,8 @@ func (w *walk) compare(ctx context.Context, first, last int32) error {
 		return err
 	}
 	if err := readSeats(packed, func(s *seatRecord) {
-		w.seats.rows(1)
-		w.replay.seat(w.seats, s)
+		w.seats.addRows(1)
+		w.replay.compareSeat(w.seats, s)
 	}); err != nil {
 		return err
 	}
@@ -180,29 +180,29 @@ func (w *walk) compare(ctx context.Context, first, last int32) error {
 		return err
 	}
 	if err := readSales(packed, func(s *saleRecord) {
-		w.saleOf.rows(1)
-		w.replay.sale(w.saleOf, s)
+		w.sales.addRows(1)
+		w.replay.compareSale(w.sales, s)
 	}); err != nil {
 		return err
 	}
-	w.replay.reportMissing(w.seats, w.saleOf)
+	w.replay.reportMissing(w.seats, w.sales)
 	return nil
 }
 
-// tenures maps each partition to its epochs, with the sequence number after which each began.
-type tenures map[int32][]db.ReconcileTenuresRow
+// epochHistory maps each partition to its epochs, with the sequence number after which each began.
+type epochHistory map[int32][]db.ReconcileTenuresRow
 
-func readTenures(ctx context.Context, r *reconciler, first, last int32) (tenures, error) {
+func readEpochHistory(ctx context.Context, r *reconciler, first, last int32) (epochHistory, error) {
 	rows, err := r.q.ReconcileTenures(ctx, first, last)
-	t := tenures{}
+	t := epochHistory{}
 	for _, e := range rows {
 		t[e.Part] = append(t[e.Part], e)
 	}
 	return t, err
 }
 
-// batch checks that a batch has the epoch that owned its partition at that time.
-func (t tenures) batch(found *tally, b *db.BatchPageRow) {
+// checkBatch checks that a batch has the epoch that owned its partition at that time.
+func (t epochHistory) checkBatch(found *tally, b *db.BatchPageRow) {
 	of := t[b.Part]
 	for i, e := range of {
 		if e.Epoch != b.Epoch {
@@ -213,17 +213,17 @@ func (t tenures) batch(found *tally, b *db.BatchPageRow) {
 			end = of[i+1].StartSeq
 		}
 		if b.Seq <= e.StartSeq || end >= 0 && b.Seq > end {
-			found.broken(batchRow(b.Part, b.Seq),
+			found.addBreak(batchRow(b.Part, b.Seq),
 				"it was written under epoch %d, which has the sequence numbers after %d up to %d (-1: the last epoch)", b.Epoch,
 				e.StartSeq, end)
 		}
 		return
 	}
-	found.broken(batchRow(b.Part, b.Seq), "it was written under epoch %d, which nobody claimed", b.Epoch)
+	found.addBreak(batchRow(b.Part, b.Seq), "it was written under epoch %d, which nobody claimed", b.Epoch)
 }
 
-// seenBy maps each table to the check that reads all of its rows.
-var seenBy = []struct {
+// scannedTables lists the tables that the walks scan, with the check that counts their rows.
+var scannedTables = []struct {
 	check, table string
 	rows         func(all *db.StockRowsRow) int64
 }{
@@ -233,18 +233,18 @@ var seenBy = []struct {
 	{"sales", "sales", func(all *db.StockRowsRow) int64 { return all.Sales }},
 }
 
-// checkSeen verifies that the walks have visited every row, because they cannot find rows whose partition or segment is
-// missing.
-func checkSeen(all *db.StockRowsRow, found []Check, event, most int32) {
-	for _, seen := range seenBy {
+// checkCoverage verifies that the walks have visited every row. They miss rows whose partition or segment does not
+// exist.
+func checkCoverage(all *db.StockRowsRow, found []Check, event, limit int32) {
+	for _, seen := range scannedTables {
 		for i := range found {
 			c := &found[i]
-			// partitions have batches of several events
+			// A partition has batches of several events, so their count cannot be compared for one event.
 			if c.Name != seen.check || c.Rows == seen.rows(all) || seen.check == "chain" && event != 0 {
 				continue
 			}
-			t := tally{Check: c, maxBreaks: most}
-			t.broken(seen.table, "it has %d rows, of which %d belong to a partition or segment that is there", seen.rows(all),
+			t := tally{Check: c, maxBreaks: limit}
+			t.addBreak(seen.table, "it has %d rows, of which %d belong to a partition or segment that is there", seen.rows(all),
 				c.Rows)
 		}
 	}
