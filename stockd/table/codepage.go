@@ -8,8 +8,8 @@ import (
 	"golang.org/x/text/encoding/charmap"
 )
 
-// sharedLetters holds the letters that have the same byte in the western, central and northern European and Turkish
-// code pages, such as ä, ö, ü, ß and é.
+// sharedLetters maps a byte to its character if the western, central and northern European and Turkish code pages agree
+// on it, as for ä, ö, ü, ß and é. Other bytes map to 0.
 var sharedLetters = func() (sure [256]rune) {
 	for i := 0x80; i < 0x100; i++ {
 		r := charmap.Windows1252.DecodeByte(byte(i))
@@ -53,12 +53,12 @@ func isWindows1252(line []byte) bool {
 	return true
 }
 
-// isLetter reports whether r is an ASCII letter or any non-ASCII letter.
+// isLetter reports whether b is an ASCII letter or a letter in sharedLetters.
 func isLetter(b byte) bool {
 	return b|0x20 >= 'a' && b|0x20 <= 'z' || b >= utf8.RuneSelf && unicode.IsLetter(sharedLetters[b])
 }
 
-func ascii(line []byte) bool {
+func isASCII(line []byte) bool {
 	for _, b := range line {
 		if b >= utf8.RuneSelf {
 			return false

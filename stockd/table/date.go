@@ -13,12 +13,12 @@ var datePattern = regexp.MustCompile(`^(\d{1,4})([-./])(\d{1,2})([-./])(\d{1,4})
 	`(?:(?:T|,? +)(\d{1,2}):(\d{2})(?::(\d{2})(?:[.,](\d{1,9}))?)?` +
 	`(?: ?([AaPp])\.?[Mm]\.?)?(?: ?(Z|UTC|GMT|[+-]\d{2}:?(?:\d{2})?))?)?$`)
 
-// serial matches a number of days since 1900 or 1904, between 2009 and 2064.
+// serial matches a spreadsheet's date serial number between about 2009 and 2064.
 var serial = regexp.MustCompile(`^[45]\d{4}(?:[.,]\d+)?$`)
 
-const wantTime = "is no time: write it as 2026-06-03 10:00:00"
+const wantTime = "is not a time: write it as 2026-06-03 10:00:00"
 
-// date is a parsed date. swap means that day and month may be the other way round.
+// date is a parsed date. swap means that day and month may be transposed.
 type date struct {
 	year, month, day int
 	swap             bool
@@ -30,7 +30,7 @@ type date struct {
 
 // parseDate parses a date without the context of its column. why is the error message, or empty on success.
 func parseDate(text string) (d date, why string) {
-	m := datePattern.FindStringSubmatch(numbered(Digits(strings.TrimPrefix(text, dateMark))))
+	m := datePattern.FindStringSubmatch(numericDate(Digits(strings.TrimPrefix(text, dateMark))))
 	if m == nil || m[2] != m[4] {
 		return d, wantTime
 	}
@@ -74,8 +74,8 @@ var (
 	}
 )
 
-// numbered converts 3-Jun-26 and June 3, 2026 to 3.6.2026.
-func numbered(text string) string {
+// numericDate rewrites a date with a month name, such as 3-Jun-26 or June 3, 2026, as day.month.year.
+func numericDate(text string) string {
 	if !strings.ContainsFunc(text[:min(len(text), 5)], unicode.IsLetter) {
 		return text
 	}
@@ -135,9 +135,9 @@ func (t *table) time(i int, text string, zone *time.Location) (at time.Time, why
 	if why := corruption(text); why != "" && why != isDated {
 		return at, why
 	}
-	d, why := parseDate(t.document.dated(text))
+	d, why := parseDate(t.document.convertSerial(text))
 	if why != "" && serial.MatchString(text) {
-		why = "is a date as spreadsheets count it: format the column as a date and save the file again"
+		why = "is a spreadsheet's date serial number: format the column as a date and save the file again"
 	}
 	if why != "" {
 		return at, why

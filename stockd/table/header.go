@@ -14,28 +14,28 @@ const headingBytesMax = 256
 
 // header is the row with the headings, matched to a layout.
 type header struct {
-	layout  *Layout
-	sheet   string   // the sheet's name, if the workbook has several
-	line    int      // 0: not found
-	width   int      // number of cells up to the last heading
-	at      []int    // by column of layout: index of its cell, or -1
-	names   []string // by column of layout: its heading in the file
-	found   int
-	missing []string
-	twice   string
-	row     []string
+	layout    *Layout
+	sheet     string   // the sheet's name, if the workbook has several
+	line      int      // 0: not found
+	width     int      // number of cells up to the last heading
+	at        []int    // cell index for each column of the layout, or -1
+	names     []string // heading in the file for each column of the layout
+	found     int
+	missing   []string
+	duplicate string
+	row       []string
 
 	filled    int    // number of cells with content
 	ambiguous string // the heading of a required column, if it is one of Column.Ambiguous
 	hasValue  bool   // a cell that is not a known heading is a number or an e-mail address
-	doubt     string // the reason why this may not be the header; if set, the table is rejected
+	rejection string // the reason why this may not be the header; if set, the table is rejected
 }
 
 // complete reports whether the row has all required columns.
 func (h *header) complete() bool { return h != nil && len(h.missing) == 0 }
 
 // fits reports whether the row is complete and certainly a header.
-func (h *header) fits() bool { return h.complete() && h.doubt == "" }
+func (h *header) fits() bool { return h.complete() && h.rejection == "" }
 
 // matches returns the number of known headings; h may be nil.
 func (h *header) matches() int {
@@ -45,7 +45,7 @@ func (h *header) matches() int {
 	return h.found
 }
 
-// betterThan compares the headers found with different lines, layouts or separators.
+// betterThan reports whether h is a better header candidate than other. Either may be nil.
 func (h *header) betterThan(other *header) bool {
 	switch {
 	case h == nil || other == nil:
@@ -62,9 +62,9 @@ func (h *header) betterThan(other *header) bool {
 	return h.width > other.width
 }
 
-// key returns a heading's letters and digits in lower case, for comparisons. It keeps the sign of "+1", and reads only
-// headingBytesMax bytes.
-func key(heading string) string {
+// headingKey returns a heading's letters and digits in lower case, for comparisons. It keeps the sign of "+1", and
+// reads only headingBytesMax bytes.
+func headingKey(heading string) string {
 	heading = heading[:min(len(heading), headingBytesMax)]
 	k := strings.Map(func(r rune) rune {
 		if unicode.IsLetter(r) || unicode.IsDigit(r) || unicode.IsMark(r) || r == '+' {
@@ -83,7 +83,7 @@ func match(layout *Layout, line int, cells []string) *header {
 	h := &header{layout: layout, line: line, row: slices.Clone(cells)}
 	keys := make([]string, len(cells))
 	for i, c := range cells {
-		if keys[i] = key(c); keys[i] != "" || clean(c) != "" {
+		if keys[i] = headingKey(c); keys[i] != "" || clean(c) != "" {
 			h.width = i + 1
 			h.filled++
 		}
@@ -91,7 +91,7 @@ func match(layout *Layout, line int, cells []string) *header {
 	for _, c := range layout.Columns {
 		at := -1
 		for i, name := range slices.Concat([]string{c.Name}, c.Also, c.Ambiguous) {
-			if at = slices.Index(keys, key(name)); at < 0 {
+			if at = slices.Index(keys, headingKey(name)); at < 0 {
 				continue
 			}
 			if i > len(c.Also) && strings.Contains(cells[at], "#") { // "Guest #" is a running number
@@ -99,7 +99,7 @@ func match(layout *Layout, line int, cells []string) *header {
 				continue
 			}
 			if slices.Contains(keys[at+1:], keys[at]) {
-				h.twice = clean(cells[at])
+				h.duplicate = clean(cells[at])
 			}
 			if i > len(c.Also) && !c.Optional {
 				h.ambiguous = clean(cells[at])
@@ -121,12 +121,12 @@ func match(layout *Layout, line int, cells []string) *header {
 	return h
 }
 
-// problem returns why a header is unusable; nil if it is usable.
-func (h *header) problem() error {
+// validate returns an error if the header is missing, incomplete, ambiguous or has a duplicate column.
+func (h *header) validate() error {
 	switch {
 	case h == nil:
 		return tableError("the table is empty")
-	case h.fits() && h.twice == "":
+	case h.fits() && h.duplicate == "":
 		return nil
 	}
 	f := Fault{Sheet: h.sheet, Line: h.line}
@@ -143,10 +143,10 @@ func (h *header) problem() error {
 	}
 	there, all := strings.Join(has[:min(len(has), 20)], ", "), strings.Join(wanted, ", ")
 	switch {
-	case h.doubt != "":
-		f.Why = h.doubt
+	case h.rejection != "":
+		f.Why = h.rejection
 	case h.fits():
-		f.Why = fmt.Sprintf("the header has two columns %q: rename or delete one", h.twice)
+		f.Why = fmt.Sprintf("the header has two columns %q: rename or delete one", h.duplicate)
 	case h.found > 0:
 		f.Why = fmt.Sprintf("the header has no column %s; it has %s", strings.Join(h.missing, ", "), there)
 	default:
@@ -161,15 +161,15 @@ func (h *header) problem() error {
 // repeats reports whether a row repeats the headings of the layout's columns, as in printed or joined lists.
 func (h *header) repeats(cells []string) bool {
 	for _, at := range h.at {
-		if at >= 0 && (at >= len(cells) || key(cells[at]) != key(h.row[at])) {
+		if at >= 0 && (at >= len(cells) || headingKey(cells[at]) != headingKey(h.row[at])) {
 			return false
 		}
 	}
 	return true
 }
 
-// lacks reports whether a required column is empty in a row.
-func (h *header) lacks(cells []string) bool {
+// lacksRequired reports whether a required column is empty in a row.
+func (h *header) lacksRequired(cells []string) bool {
 	for i, at := range h.at {
 		if !h.layout.Columns[i].Optional && (at >= len(cells) || !visible(cells[at])) {
 			return true
@@ -187,7 +187,7 @@ var totals = []string{
 // hasTotal reports whether a row begins with one of totals.
 func hasTotal(cells []string) bool {
 	for _, c := range cells {
-		if k := key(c); k != "" {
+		if k := headingKey(c); k != "" {
 			return slices.Contains(totals, k)
 		}
 	}

@@ -25,7 +25,7 @@ func findHeader(r records, layouts []Layout) (*header, error) {
 		if err != nil {
 			return best, err
 		}
-		if empty(cells) || len(layouts) == 0 {
+		if allEmpty(cells) || len(layouts) == 0 {
 			continue
 		}
 		h := matchBest(layouts, line, cells)
@@ -33,7 +33,7 @@ func findHeader(r records, layouts []Layout) (*header, error) {
 			block = 0
 		}
 		if h.complete() && !h.credible() && (h.hasValue || block >= max(h.filled, 2)) {
-			h.doubtAsData()
+			h.markAmbiguous()
 		}
 		switch {
 		case !best.complete():
@@ -42,12 +42,12 @@ func findHeader(r records, layouts []Layout) (*header, error) {
 			}
 		case h.replaces(best):
 			if previous > best.line && best.mayHeadTable(h.layout) {
-				h.doubt = fmt.Sprintf("looks like a header, and so does line %d: keep one header, and delete the lines "+
+				h.rejection = fmt.Sprintf("looks like a header, and so does line %d: keep one header, and delete the lines "+
 					"above it or move them below it", best.line)
 			}
 			best = h
 		case !best.credible() && best.repeats(cells) && !sameHeadings(best.row, cells):
-			best.doubtAsData()
+			best.markAmbiguous()
 		}
 		previous, block = line, max(block, h.filled)
 	}
@@ -68,11 +68,11 @@ func matchBest(layouts []Layout, line int, cells []string) (best *header) {
 // consists of several headings and nothing else.
 func (h *header) credible() bool { return h.ambiguous == "" || h.found > 1 && h.found == h.filled }
 
-// doubtAsData rejects a row whose ambiguous heading may be the value of a cell.
-func (h *header) doubtAsData() {
+// markAmbiguous marks the row as unusable because its ambiguous heading may be a data value.
+func (h *header) markAmbiguous() {
 	i := slices.Index(h.names, h.ambiguous)
-	h.doubt = fmt.Sprintf("may be data or the header, because %.40q can be a value or a heading: begin the table with "+
-		"a header that has the column %s", h.ambiguous, h.layout.Columns[i].Name)
+	h.rejection = fmt.Sprintf("may be data or the header, because %.40q can be a value or a heading: "+
+		"begin the table with a header that has the column %s", h.ambiguous, h.layout.Columns[i].Name)
 }
 
 // replaces reports whether h is the header, and the complete row above it only a title.
@@ -93,4 +93,6 @@ func (h *header) mayHeadTable(layout *Layout) bool {
 		!isLabel && h.ambiguous == "" && (h.found > 1 || h.layout == layout)
 }
 
-func sameHeadings(a, b []string) bool { return key(strings.Join(a, "")) == key(strings.Join(b, "")) }
+func sameHeadings(a, b []string) bool {
+	return headingKey(strings.Join(a, "")) == headingKey(strings.Join(b, ""))
+}

@@ -116,7 +116,7 @@ func TestOversizedTablesAreRejectedEarly(t *testing.T) {
 		},
 		{
 			&repeatedFile{header: lines, line: strings.Repeat("a", 1000), lines: 100 << 10},
-			"line 2: has more than 262144 bytes: this is no table",
+			"line 2: has more than 262144 bytes, so the file is not a table",
 			2 << 20,
 		},
 		{

@@ -7,10 +7,10 @@ import (
 	"strings"
 )
 
-// overflowMax is the most line numbers in the note that sums up further skipped lines.
+// overflowMax limits the line numbers that the summary of further skipped lines lists.
 const overflowMax = 200
 
-// Skip reports in the notes of Read that the caller leaves the row out. why is a clause such as "it is a total".
+// Skip adds a note to the result of Read that the caller has skipped the row. why is a clause such as "it is a total".
 func (r *Row) Skip(why string) {
 	t := r.table
 	if len(t.notes) < notesMax {

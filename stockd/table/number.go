@@ -63,7 +63,7 @@ func parseNumber(text string) (n number, why string) {
 			n.mark = text[last]
 		case before < 0:
 			n.decimal = text[last]
-		case divided || !thousands(n.whole, n.whole[before]):
+		case divided || !isGrouped(n.whole, n.whole[before]):
 			return n, wantNumber
 		case n.whole[before] != text[last]: // 1.234,50
 			n.decimal = text[last]
@@ -107,8 +107,8 @@ func Decimal(text string) (string, error) {
 	return n.String(), nil
 }
 
-// thousands reports whether mark divides whole into groups of three.
-func thousands(whole string, mark byte) bool {
+// isGrouped reports whether mark divides whole into groups of three digits.
+func isGrouped(whole string, mark byte) bool {
 	groups := strings.Split(whole, string(mark))
 	for i, g := range groups {
 		if !isDigits(g) || len(g) > 3 || i > 0 && len(g) != 3 {

@@ -20,7 +20,7 @@ func open(src Source, t *table) (document, error) {
 	}
 	text := bytes.TrimLeft(bytes.TrimPrefix(head, []byte("\xef\xbb\xbf")), " \t\r\n")
 	for _, f := range []struct{ begins, what string }{
-		{"\xd0\xcf\x11\xe0", "a workbook of an old Excel, or protected by a password"},
+		{"\xd0\xcf\x11\xe0", "an old or password-protected Excel workbook"},
 		{"%PDF-", "a PDF"},
 		{"{\\rtf", "rich text"},
 		{"<", "a web page or XML"},

@@ -76,12 +76,12 @@ func (r *Row) IsTotal() bool { return hasTotal(r.cells) }
 
 // HasTotalIn reports whether a column has a word for a total, other than one that is also a person's name.
 func (r *Row) HasTotalIn(column string) bool {
-	k := key(r.text(r.index(column)))
+	k := headingKey(r.text(r.index(column)))
 	return slices.Contains(totals, k) && !slices.Contains([]string{"sum", "suma", "soma"}, k)
 }
 
-// Text returns the content of a cell in NFC, without spaces at its ends; "" if the table has no such column. It
-// reports errors and dates that a spreadsheet has put in place of a text.
+// Text returns the content of a cell, trimmed and in NFC, or "" if the table has no such column. It records an error if
+// a spreadsheet has replaced the content with an error value, a date or a rounded number.
 func (r *Row) Text(column string) string {
 	text := r.text(r.index(column))
 	if why := corruption(text); why != "" {
@@ -91,8 +91,8 @@ func (r *Row) Text(column string) string {
 	return text
 }
 
-// Label returns a name or number, for example of a seat. It turns 1.0, as some programs write whole numbers, into 1.
-// It rejects dates that spreadsheets make of names like 1-2.
+// Label returns a name or number, for example of a seat. It turns 1.0, as some programs write whole numbers, into 1. It
+// rejects names like 1-2 that a spreadsheet has converted to dates.
 func (r *Row) Label(column string) string {
 	text := r.Text(column)
 	if len(text) > 4 && datedLabel.MatchString(text) {
@@ -212,7 +212,7 @@ func corruption(text string) string {
 	case text == uncalculated:
 		return "is a formula without a stored result: open the file in a spreadsheet and save it again"
 	case text[0] == '#' && cellError.MatchString(text):
-		return "is an error of the spreadsheet: mend the cell"
+		return "is a spreadsheet error value: correct the cell"
 	case text[0] == dateMark[0]:
 		return isDated
 	case len(text) > 4 && text[0] <= '9' && shortened.MatchString(text):
@@ -232,7 +232,7 @@ func clean(text string) string {
 	return strings.TrimSpace(text)
 }
 
-// visible reports whether clean leaves anything of a cell.
+// visible reports whether a cell is non-empty after clean.
 func visible(text string) bool {
 	for _, r := range text {
 		if !unicode.IsSpace(r) && blanks.Replace(string(r)) != "" {

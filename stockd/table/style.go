@@ -2,10 +2,10 @@ package table
 
 import "strings"
 
-// style is the notation of a column, learned from its unambiguous cells. All dates of a file have the same notation.
-// Numbers may differ between columns, for example a typed one and a generated one.
+// style is the number and date notation of a column, inferred from its unambiguous cells. The date order applies to the
+// whole file. Decimal marks may differ between columns, for example between a typed one and a generated one.
 type style struct {
-	point, comma         bool // separates decimals
+	point, comma         bool // seen as the decimal mark
 	dayFirst, monthFirst bool
 	fractions            bool // some numbers are not whole
 }

@@ -1,9 +1,9 @@
-// Package table reads tables as people and spreadsheets save them: CSV with any usual separator and encoding,
-// and xlsx workbooks.
+// Package table reads tables that were typed by hand or saved by a spreadsheet: CSV with any common separator and
+// encoding, and xlsx workbooks.
 //
-// A caller names its columns and gets the rows one by one. The package finds the header, fills short rows, skips empty
-// rows and totals, and reads numbers and dates in the notation of the file. It rejects ambiguous content with the
-// line, the column, the content and the remedy. Memory does not grow with the number of rows.
+// The caller names its columns and receives the rows one at a time. The package finds the header, pads short rows,
+// skips empty rows and totals, and parses numbers and dates in the file's notation. An error for ambiguous content
+// names the line, the column, the content and the remedy. Memory use does not grow with the number of rows.
 package table
 
 import (
@@ -31,8 +31,8 @@ type Source interface {
 
 // Column is a column that a caller reads.
 type Column struct {
-	Name     string   // for the caller, and the usual heading
-	Also     []string // other headings
+	Name     string   // the key for Row's methods, and the default heading
+	Also     []string // alternative headings
 	Optional bool
 	// Ambiguous are further headings that also occur as values, such as "Guest". They match last, and a row that
 	// resembles data does not become the header because of them.
@@ -133,11 +133,11 @@ func (l Limits) Read(src Source, layouts []Layout, each func(*Row)) (notes []Fau
 // document is an opened file whose header is known. records restarts at the first line.
 type document interface {
 	records() (records, error)
-	separator() rune          // 0: a workbook
-	dated(text string) string // converts a date that the spreadsheet stores as a number
+	separator() rune                  // 0: a workbook
+	convertSerial(text string) string // converts a date that the spreadsheet stores as a number
 }
 
-// records returns one line after the other, then io.EOF. cells are valid until the next call.
+// records iterates over rows. next returns io.EOF after the last one, and cells is valid until the next call.
 type records interface {
 	next() (line int, cells []string, err error)
 }
@@ -168,7 +168,7 @@ func (t *table) read(r records, each func(*Row)) error {
 		if err != nil {
 			return err
 		}
-		if line == t.header.line || empty(cells) {
+		if line == t.header.line || allEmpty(cells) {
 			continue
 		}
 		if line < t.header.line {
@@ -176,7 +176,7 @@ func (t *table) read(r records, each func(*Row)) error {
 			continue
 		}
 		row.line, row.cells = line, cells
-		if !t.isLong(row) && !t.isAside(row) {
+		if !t.rejectIfLong(row) && !t.skipNonData(row) {
 			t.noteJoined(row)
 			each(row)
 		}
@@ -184,10 +184,11 @@ func (t *table) read(r records, each func(*Row)) error {
 	return nil
 }
 
-// isLong reports whether a row has content beyond the last heading, in which case its cells may be shifted.
-func (t *table) isLong(row *Row) bool {
+// rejectIfLong records an error and returns true if a row has content beyond the last heading, because its cells may be
+// shifted.
+func (t *table) rejectIfLong(row *Row) bool {
 	width := t.header.width
-	if len(row.cells) <= width || empty(row.cells[width:]) {
+	if len(row.cells) <= width || allEmpty(row.cells[width:]) {
 		return false
 	}
 	why := fmt.Sprintf("has %d cells, the header has %d", len(row.cells), width)
@@ -198,12 +199,12 @@ func (t *table) isLong(row *Row) bool {
 	return true
 }
 
-// isAside reports whether a row is a repeated header or a total, rather than data.
-func (t *table) isAside(row *Row) bool {
+// skipNonData adds a note and returns true if a row is a repeated header or a total.
+func (t *table) skipNonData(row *Row) bool {
 	switch {
 	case t.header.repeats(row.cells):
 		row.Skip("it is the header again")
-	case t.header.lacks(row.cells) && hasTotal(row.cells):
+	case t.header.lacksRequired(row.cells) && hasTotal(row.cells):
 		row.Skip("it is a total")
 	default:
 		return false
@@ -220,4 +221,4 @@ func (t *table) fail(f Fault) {
 	}
 }
 
-func empty(cells []string) bool { return !slices.ContainsFunc(cells, visible) }
+func allEmpty(cells []string) bool { return !slices.ContainsFunc(cells, visible) }

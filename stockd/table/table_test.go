@@ -108,7 +108,7 @@ func TestInvalidTablesAreRejected(t *testing.T) {
 		},
 		"an error": {
 			"section,row,seat,category\nN,#REF!,1,A\n",
-			`line 2, column row: "#REF!" is an error of the spreadsheet: mend the cell`,
+			`line 2, column row: "#REF!" is a spreadsheet error value: correct the cell`,
 		},
 		"empty": {"", "the table is empty"},
 		"a column is missing": {
@@ -138,24 +138,24 @@ func TestInvalidTablesAreRejected(t *testing.T) {
 		},
 		"open quote": {
 			"section,row,seat,category\nN,1,\"1,A\nN,1,2,A\n",
-			`line 2: a quotation mark stands within a text or is not closed: put quotation marks around ` +
+			`line 2: a quotation mark is inside a cell or is not closed: put quotation marks around ` +
 				`the whole text and double those in it`,
 		},
 		"cyrillic": {
 			"section,row,seat,category\n\xcf\xe0\xf0\xf2\xe5\xf0,1,1,A\n",
-			`line 2: has letters in an encoding that is not certain: save it as CSV UTF-8, or as a workbook (.xlsx)`,
+			`line 2: has letters in an unknown encoding: save it as CSV UTF-8, or as a workbook (.xlsx)`,
 		},
 		"Mac Roman": {
 			"section;row;seat;category\rS\x9fd;1;1;A\r",
-			`line 2: has letters in an encoding that is not certain: save it as CSV UTF-8, or as a workbook (.xlsx)`,
+			`line 2: has letters in an unknown encoding: save it as CSV UTF-8, or as a workbook (.xlsx)`,
 		},
 		"DOS": {
 			"section;row;seat;category\nW\x84hrung;1;1;A\n",
-			`line 2: has letters in an encoding that is not certain: save it as CSV UTF-8, or as a workbook (.xlsx)`,
+			`line 2: has letters in an unknown encoding: save it as CSV UTF-8, or as a workbook (.xlsx)`,
 		},
 		"mixed encodings": {
 			"section;row;seat;category\nSüd;1;1;A\nS\xfcd;1;1;A\n",
-			`line 3: has letters in an encoding that is not certain: save it as CSV UTF-8, or as a workbook (.xlsx)`,
+			`line 3: has letters in an unknown encoding: save it as CSV UTF-8, or as a workbook (.xlsx)`,
 		},
 		"PDF": {
 			"%PDF-1.4",

@@ -19,7 +19,7 @@ import (
 
 const (
 	headBytes    = 64 << 10
-	lineBytesMax = 256 << 10 // of a line, or of a row with line ends in its texts
+	lineBytesMax = 256 << 10 // of a line, or of a row with line breaks in quoted cells
 
 	saveAsCSV = "save it as CSV UTF-8, or as a workbook (.xlsx)"
 )
@@ -27,8 +27,8 @@ const (
 // separators lists the candidate separators in order of preference.
 var separators = []rune{',', ';', '\t', '|'}
 
-// text is a table in a text file.
-type text struct {
+// textDocument is a table in a delimited text file.
+type textDocument struct {
 	src     Source
 	decode  encoding.Encoding // nil: UTF-8
 	oldMac  bool              // lines end with a carriage return only
@@ -37,12 +37,12 @@ type text struct {
 }
 
 func openText(src Source, t *table) (document, error) {
-	d := &text{src: src}
+	d := &textDocument{src: src}
 	if err := d.scan(); err != nil {
 		return nil, err
 	}
 	candidates := separators
-	if c, ok := d.declared(); ok {
+	if c, ok := d.declaredSeparator(); ok {
 		d.sepLine, candidates = true, []rune{c}
 	}
 	var best *header
@@ -74,11 +74,11 @@ func openText(src Source, t *table) (document, error) {
 		return nil, failed
 	}
 	t.header = best
-	return d, best.problem()
+	return d, best.validate()
 }
 
 // reader returns the text in UTF-8 with line feeds.
-func (d *text) reader() *bufio.Reader {
+func (d *textDocument) reader() *bufio.Reader {
 	var r io.Reader = io.NewSectionReader(d.src, 0, d.src.Size())
 	if d.decode != nil {
 		r = transform.NewReader(r, d.decode.NewDecoder())
@@ -107,7 +107,7 @@ func (l lineFeeds) Read(p []byte) (int, error) {
 }
 
 // scan detects the encoding, checks the whole text, and rejects a table that is too long.
-func (d *text) scan() error {
+func (d *textDocument) scan() error {
 	head := make([]byte, min(headBytes, d.src.Size()))
 	if _, err := d.src.ReadAt(head, 0); err != nil && !errors.Is(err, io.EOF) {
 		return err
@@ -118,26 +118,26 @@ func (d *text) scan() error {
 	start, _ := d.reader().Peek(headBytes)
 	d.oldMac = bytes.IndexByte(start, '\n') < 0 && bytes.IndexByte(start, '\r') >= 0
 	r := d.reader()
-	letters := false // beyond ASCII, in UTF-8
+	letters := false // non-ASCII UTF-8 was seen
 	for no := 1; ; no++ {
 		line, err := r.ReadSlice('\n')
 		switch {
 		case errors.Is(err, bufio.ErrBufferFull):
-			return lineError(no, "has more than %d bytes: this is no table", lineBytesMax)
+			return lineError(no, "has more than %d bytes, so the file is not a table", lineBytesMax)
 		case err != nil && !errors.Is(err, io.EOF):
 			return err
 		case no > LinesMax && len(line) > 0:
 			return tableError("the table has more than %d lines: divide it", LinesMax)
 		case bytes.IndexByte(line, 0) >= 0:
-			return lineError(no, "has zero bytes, the file is no text: "+saveAsCSV)
+			return lineError(no, "has NUL bytes, so the file is not text: "+saveAsCSV)
 		}
 		if d.decode == charmap.Windows1252 || !utf8.Valid(line) {
 			if letters || !isWindows1252(line) {
-				return lineError(no, "has letters in an encoding that is not certain: "+saveAsCSV)
+				return lineError(no, "has letters in an unknown encoding: "+saveAsCSV)
 			}
 			d.decode = charmap.Windows1252
 		} else if !letters {
-			letters = !ascii(line)
+			letters = !isASCII(line)
 		}
 		if errors.Is(err, io.EOF) {
 			return nil
@@ -145,8 +145,8 @@ func (d *text) scan() error {
 	}
 }
 
-// declared reads the line "sep=;" that sets Excel's separator.
-func (d *text) declared() (rune, bool) {
+// declaredSeparator returns the separator from an initial line such as "sep=;", which Excel recognizes.
+func (d *textDocument) declaredSeparator() (rune, bool) {
 	line, _ := d.reader().ReadString('\n')
 	line = strings.Trim(line, "\"\r\n")
 	if len(line) == 5 && strings.EqualFold(line[:4], "sep=") {
@@ -155,11 +155,11 @@ func (d *text) declared() (rune, bool) {
 	return 0, false
 }
 
-func (d *text) separator() rune { return d.comma }
+func (d *textDocument) separator() rune { return d.comma }
 
-func (d *text) dated(text string) string { return text }
+func (d *textDocument) convertSerial(text string) string { return text }
 
-func (d *text) records() (records, error) {
+func (d *textDocument) records() (records, error) {
 	r := d.reader()
 	skipped := 0
 	if d.sepLine {
@@ -168,7 +168,7 @@ func (d *text) records() (records, error) {
 		}
 		skipped = 1
 	}
-	in := &bounded{r: r, limit: lineBytesMax}
+	in := &boundedReader{r: r, limit: lineBytesMax}
 	c := csv.NewReader(in)
 	c.Comma = d.comma
 	c.FieldsPerRecord = -1
@@ -180,14 +180,14 @@ func (d *text) records() (records, error) {
 // errLong means that a row is too long, usually because of an unclosed quotation mark.
 var errLong = errors.New("the row is too long")
 
-// bounded returns errLong after limit bytes of a row or an XML token.
-type bounded struct {
+// boundedReader returns errLong after limit bytes of a row or an XML token.
+type boundedReader struct {
 	r     io.Reader
 	limit int
 	read  int // since the last row or token
 }
 
-func (b *bounded) Read(p []byte) (int, error) {
+func (b *boundedReader) Read(p []byte) (int, error) {
 	if b.read > b.limit {
 		return 0, errLong
 	}
@@ -198,7 +198,7 @@ func (b *bounded) Read(p []byte) (int, error) {
 
 type textRecords struct {
 	csv     *csv.Reader
-	in      *bounded
+	in      *boundedReader
 	skipped int
 	line    int
 	tooWide bool // the last row has too many cells
@@ -221,7 +221,7 @@ func (r *textRecords) next() (int, []string, error) {
 	case errors.Is(err, errLong):
 		return 0, nil, lineError(r.line+1, "a quotation mark opens a text that does not end: double it or delete it")
 	case errors.As(err, &parse):
-		return 0, nil, lineError(parse.StartLine+r.skipped, "a quotation mark stands within a text or is not closed: "+
+		return 0, nil, lineError(parse.StartLine+r.skipped, "a quotation mark is inside a cell or is not closed: "+
 			"put quotation marks around the whole text and double those in it")
 	}
 	return 0, nil, err

@@ -32,7 +32,7 @@ type workbook struct {
 	sheet      worksheet
 	shared     []string
 	dateStyles []bool // by style index
-	from1904   bool   // it counts days from 1904, as old Macs did
+	from1904   bool   // it uses the 1904 date system of old Macs
 	textMax    int64
 }
 
@@ -70,7 +70,7 @@ func openWorkbook(src Source, t *table) (document, error) {
 	if err := w.readStyles(cmp.Or(related.byKind["styles"], parts["xl/styles.xml"])); err != nil {
 		return nil, err
 	}
-	return w, w.choose(sheets, t)
+	return w, w.selectSheet(sheets, t)
 }
 
 func (w *workbook) readSheetList(index *zip.File, related relationships) (sheets []worksheet, err error) {
@@ -156,8 +156,8 @@ func isBuiltInDate(id int) bool {
 	return id >= 14 && id <= 22 || id >= 27 && id <= 36 || id >= 45 && id <= 47 || id >= 50 && id <= 58
 }
 
-// choose finds the only sheet with a header. Hidden sheets count only if no visible one has a header.
-func (w *workbook) choose(sheets []worksheet, t *table) error {
+// selectSheet selects the only sheet with a header. Hidden sheets count only if no visible one has a header.
+func (w *workbook) selectSheet(sheets []worksheet, t *table) error {
 	type candidate struct {
 		*header
 		source worksheet
@@ -199,13 +199,13 @@ func (w *workbook) choose(sheets []worksheet, t *table) error {
 		best = fits[0]
 	}
 	t.header, w.sheet = best.header, best.source
-	return best.problem()
+	return best.validate()
 }
 
 func (w *workbook) separator() rune { return 0 }
 
-// dated converts days since 1900 or 1904 in a cell without a date format.
-func (w *workbook) dated(text string) string {
+// convertSerial converts a date serial number in a cell without a date format. It returns other text unchanged.
+func (w *workbook) convertSerial(text string) string {
 	if !serial.MatchString(text) {
 		return text
 	}

@@ -14,14 +14,14 @@ import (
 // than the XML.
 type textBudget struct{ used, limit int64 }
 
-// workbookRows returns the rows of a sheet that have content.
+// workbookRows iterates over the non-empty rows of a sheet.
 type workbookRows struct {
 	*workbook
-	xml    *partScanner
-	budget *textBudget
-	line   int
-	full   int // rows returned; a stray space may be in the last of a million rows
-	cells  []string
+	xml      *partScanner
+	budget   *textBudget
+	line     int
+	returned int // number of rows returned; line can be far larger, because empty rows are skipped
+	cells    []string
 }
 
 func (r *workbookRows) next() (int, []string, error) {
@@ -43,7 +43,7 @@ func (r *workbookRows) next() (int, []string, error) {
 		if len(r.cells) == 0 {
 			continue
 		}
-		if r.full++; r.full > WorkbookRowsMax {
+		if r.returned++; r.returned > WorkbookRowsMax {
 			return 0, nil, errRows()
 		}
 		return r.line, r.cells, nil

@@ -230,7 +230,7 @@ func TestInvalidWorkbooksAreRejected(t *testing.T) {
 		"an error": {
 			newWorkbook(t, []sheet{{name: "S", rows: []string{header, `<c t="e"><v>#REF!</v></c>` +
 				textCells("1", "2026-06-03")}}}, nil),
-			`line 2, column id: "#REF!" is an error of the spreadsheet: mend the cell`,
+			`line 2, column id: "#REF!" is a spreadsheet error value: correct the cell`,
 		},
 		"a date": {
 			newWorkbook(t, []sheet{{name: "S", rows: []string{header, `<c s="3"><v>46176</v></c>` +
@@ -244,7 +244,7 @@ func TestInvalidWorkbooksAreRejected(t *testing.T) {
 		},
 		"ODS": {
 			ods(t),
-			"the file is no workbook of Excel (.xlsx): open it in a spreadsheet and save it as CSV UTF-8",
+			"the file is not an Excel workbook (.xlsx): open it in a spreadsheet and save it as CSV UTF-8",
 		},
 		"many texts": {
 			newWorkbook(t, nil, map[string]string{"xl/sharedStrings.xml": strings.Repeat(" ", 9<<20)}),
@@ -258,7 +258,7 @@ func TestInvalidWorkbooksAreRejected(t *testing.T) {
 		"cut off": {strings.NewReader("PK\x03\x04 and no more"), "the workbook is damaged: save it again"},
 		"an old file": {
 			strings.NewReader("\xd0\xcf\x11\xe0\xa1\xb1\x1a\xe1"),
-			"the file is a workbook of an old Excel, or protected by a password: open it",
+			"the file is an old or password-protected Excel workbook: open it",
 		},
 	} {
 		_, err := readPayments(c.file)

@@ -22,7 +22,7 @@ var errCellSize = fmt.Errorf("a cell has more than %d kB: shorten it", cellMax>>
 type partScanner struct {
 	name    string
 	decoder *xml.Decoder
-	input   *bounded
+	input   *boundedReader
 	open    []xml.Name
 	limited bool // the part has exceeded a limit
 }
@@ -32,7 +32,7 @@ func scanPart(part *zip.File) (*partScanner, error) {
 	if err != nil {
 		return nil, errDamaged(part.Name, err)
 	}
-	s := &partScanner{name: part.Name, input: &bounded{r: r, limit: tokenMax}}
+	s := &partScanner{name: part.Name, input: &boundedReader{r: r, limit: tokenMax}}
 	s.decoder = xml.NewDecoder(bufio.NewReader(s.input))
 	s.decoder.CharsetReader = s.convert
 	return s, nil

@@ -10,20 +10,20 @@ import (
 	"strings"
 )
 
-// archive has the parts of a workbook by their normalized names.
+// archive maps the normalized names of a workbook's parts to their zip entries.
 type archive map[string]*zip.File
 
 func partName(name string) string { return strings.ToLower(strings.ReplaceAll(name, `\`, "/")) }
 
 var (
 	workbookPart = regexp.MustCompile(`workbook\d*\.xml$`)
-	// checkedPart omits images and custom data, which are never unpacked.
+	// checkedPart matches the parts whose XML is validated. Images and custom data are never unpacked.
 	checkedPart = regexp.MustCompile(`^(xl|docprops)/.*\.xml$|\.rels$|^\[content_types]\.xml$`)
 
 	errDirectorySize = errors.New("the zip directory is too large")
 )
 
-// meteredSource fails when more than a number of bytes are read.
+// meteredSource fails with errDirectorySize once more than remaining bytes have been read.
 type meteredSource struct {
 	Source
 	remaining int64
@@ -61,7 +61,7 @@ func openArchive(src Source, unpackedMax int64) (archive, error) {
 		parts[name], known = part, known || workbookPart.MatchString(name)
 	}
 	if !known {
-		return nil, tableError("the file is no workbook of Excel (.xlsx): open it in a spreadsheet and %s", saveAsCSV)
+		return nil, tableError("the file is not an Excel workbook (.xlsx): open it in a spreadsheet and %s", saveAsCSV)
 	}
 	for _, part := range zipped.File {
 		if checkedPart.MatchString(partName(part.Name)) {
