@@ -112,11 +112,11 @@ func (c *conn) classify(err error) error {
 	case failure != nil && errors.Is(*failure, os.ErrDeadlineExceeded):
 		c.expire()
 	case failure != nil:
-		c.broke(*failure)
+		c.failGroup(*failure)
 	case errors.Is(err, driver.ErrBadConn) || !c.inner.IsValid():
-		c.broke(errSessionEnded)
+		c.failGroup(errSessionEnded)
 	case pq.As(err, "25006") != nil: // read_only_sql_transaction
-		c.broke(fmt.Errorf("%w: %w", errReadOnly, err))
+		c.failGroup(fmt.Errorf("%w: %w", errReadOnly, err))
 	default:
 		return err
 	}
@@ -142,8 +142,8 @@ func (c *conn) expire() {
 	}
 }
 
-// broke resets the group after an unexpected failure of this connection.
-func (c *conn) broke(cause error) {
+// failGroup resets the group after an unexpected failure of this connection.
+func (c *conn) failGroup(cause error) {
 	cause = fmt.Errorf("a connection to Postgres broke: %w", cause)
 	c.socket.abort(cause)
 	c.socket.owner.group.resetEpoch(c.socket.epoch, cause)

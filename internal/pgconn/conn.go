@@ -49,7 +49,7 @@ func (c *conn) IsValid() bool { return c.socket.aborted.Load() == nil && c.inner
 // while the call can still move to another one.
 func (c *conn) ResetSession(context.Context) error {
 	if c.IsValid() && hasInput(c.socket.Conn) && c.socket.aborted.Load() == nil {
-		c.broke(errSessionEnded)
+		c.failGroup(errSessionEnded)
 	}
 	if !c.IsValid() {
 		return errStale

@@ -18,7 +18,7 @@ type socket struct {
 	owner *connector
 	epoch uint64
 
-	aborted atomic.Pointer[error] // why this process closed it
+	aborted atomic.Pointer[error] // the cause, if this process closed it
 	failure atomic.Pointer[error] // the first error of a read or write
 
 	// unbuffered makes Read return single bytes, so that no buffer above holds data that awaitData would miss.

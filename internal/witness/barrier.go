@@ -16,7 +16,7 @@ const MaxWait = 3 * time.Second
 type Witness struct {
 	Node string
 	Addr string    // of its internal listener
-	Run  uuid.UUID // zero if unknown: then any process of the node will do
+	Run  uuid.UUID // zero if unknown, which matches any process of the node
 }
 
 // Barrier tracks which witnesses have reported their marks since a node's connections were reset.

@@ -1,7 +1,7 @@
 // Package witness detects that the ledger has lost acknowledged commits, as it can after a failover to a lagging
 // standby, after a restore, or when there are two primaries.
 //
-// A surviving ledger is a prefix of the write-ahead log, so a few marks per process stand for everything it has
+// A surviving ledger is a prefix of the write-ahead log, so a few marks per process represent everything it has
 // committed: its last flush on each lane, and its last session renewal. A node checks its own marks and those of its
 // peers before each renewal, and halts sales if one is missing. After a reconnect it writes nothing else until it has
 // collected the marks of all witnesses (see Barrier).
