@@ -9,12 +9,12 @@ import (
 	"ticketrush/internal/witness"
 )
 
-// The times of stockd/node/barrier.go and marks.go. Those that bound the barrier are scaled like the session's TTL.
+// Intervals from stockd/node/barrier.go and marks.go. The barrier's timeouts are scaled down like the session TTL.
 const (
 	marksEvery     = 250 * time.Millisecond
 	barrierWait    = witness.MaxWait * 3 / 10
 	barrierRetry   = 30 * time.Millisecond
-	witnessTimeout = 90 * time.Millisecond // of the only request, on a server that is already verified
+	witnessTimeout = 90 * time.Millisecond // for the single attempt on an already verified server
 )
 
 // startBarrier tries to confirm the connections until it succeeds. It does nothing if an attempt is running.
@@ -51,7 +51,7 @@ func (p *process) passBarrier(failed func()) {
 	collect := func(next func()) {
 		var sessions []witness.Witness
 		p.probe(first.conn, func(l *Ledger) { sessions = l.witnesses() }, failed, func() {
-			if p.w.wrong == OnlyMembersWitness {
+			if p.w.mutant == OnlyMembersWitness {
 				sessions = nil
 			}
 			p.w.loss.barrierBegins(p)
@@ -80,7 +80,7 @@ func (p *process) passBarrier(failed func()) {
 			failed()
 			return
 		}
-		p.w.say(p.name, "confirms its connections to %s", p.conn.server.name)
+		p.w.tracef(p.name, "confirms its connections to %s", p.conn.server.name)
 		p.conn.confirmed, p.inBarrier, p.confirmedAt = true, false, p.w.now
 		p.w.loss.confirmed(p)
 		p.reportEvidence()
@@ -105,7 +105,7 @@ func (p *process) collectMarks(sessions []witness.Witness, once bool, then func(
 	if once {
 		wait = witnessTimeout
 	}
-	if len(waiting) == 0 || p.w.wrong == NoBarrier {
+	if len(waiting) == 0 || p.w.mutant == NoBarrier {
 		barrier, waiting, wait = witness.NewBarrier(witness.Witness{}, nil), nil, 0
 	}
 	left, ended := len(waiting), false
@@ -138,7 +138,7 @@ func (p *process) collectMarks(sessions []witness.Witness, once bool, then func(
 	p.w.after(wait, func() {
 		p.deliver(func() {
 			if !ended && left > 0 {
-				p.w.some[SawSilentWitness]++
+				p.w.seen[SawSilentWitness]++
 			}
 			end()
 		})
@@ -150,14 +150,14 @@ func (p *process) collectMarks(sessions []witness.Witness, once bool, then func(
 type marksMessage struct {
 	from, server string
 	marks        []witness.Marks
-	commits      knowledge // what the marks stand for; only the checker reads it
+	commits      knowledge // the commits that the marks represent; for the checker only
 }
 
 func (p *process) ownMarks() marksMessage {
 	return marksMessage{p.id, p.conn.serverName(), []witness.Marks{p.tracker.Own()}, p.truth.own}
 }
 
-// sendMarks sends this run's marks to each gossip member, at a steady pace.
+// sendMarks periodically sends this process's marks to each gossip member.
 func (p *process) sendMarks() {
 	if p.dead {
 		return
@@ -176,7 +176,7 @@ func (p *process) sendMarks() {
 
 // sendToPeer runs arrive in q after the network's delay, unless one of the two is cut from its peers.
 func (p *process) sendToPeer(q *process, arrive func()) {
-	delay := p.w.hop()
+	delay := p.w.networkDelay()
 	if delay > witnessTimeout/4 {
 		p.w.loss.delayed(p, q, delay)
 	}
@@ -187,12 +187,12 @@ func (p *process) sendToPeer(q *process, arrive func()) {
 	})
 }
 
-// requestMarks takes in all marks that a witness has. Only a gossip member receives this run's marks. then is not
-// called if a message is lost.
+// requestMarks fetches all marks from a witness. The request carries this process's marks only if the witness is a
+// gossip member. The callback does not run if a message is lost.
 func (p *process) requestMarks(node string, member bool, then func(run uuid.UUID, ok bool)) {
 	q := p.w.processOf(node)
 	if q == nil || q.dead {
-		p.w.after(p.w.hop(), func() { p.deliver(func() { then(uuid.Nil, false) }) })
+		p.w.after(p.w.networkDelay(), func() { p.deliver(func() { then(uuid.Nil, false) }) })
 		return
 	}
 	var request marksMessage
@@ -209,7 +209,7 @@ func (p *process) requestMarks(node string, member bool, then func(run uuid.UUID
 	})
 }
 
-// receiveMarks takes in a peer's marks, and resets the connections if the peer has moved to another server.
+// receiveMarks merges a peer's marks, and resets the connections if the peer has moved to another server.
 func (p *process) receiveMarks(m marksMessage) {
 	p.tracker.Receive(m.marks...)
 	p.truth.known.merge(m.commits)
@@ -217,8 +217,8 @@ func (p *process) receiveMarks(m marksMessage) {
 		return
 	}
 	p.peerServers[m.from] = m.server
-	if own := p.conn.serverName(); own != "" && own != m.server && p.w.wrong != PeerServerIgnored {
-		p.w.some[SawPeerOnOtherServer]++
+	if own := p.conn.serverName(); own != "" && own != m.server && p.w.mutant != PeerServerIgnored {
+		p.w.seen[SawPeerOnOtherServer]++
 		p.resetConnections(p.conn, m.from+" uses "+m.server)
 	}
 }

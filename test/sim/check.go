@@ -10,31 +10,31 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// checker knows what was promised to whom, and compares it with the ledger after each commit and each answer. It learns
-// of commits and answers only, and believes nobody's word: what it needs it reads from the rows.
+// checker records the guarantees given to clients and verifies them against the ledger after each commit and response.
+// It reads the ledger's rows instead of trusting what processes report.
 type checker struct {
 	w      *World
-	parts  [stock.Partitions]bool // those with stock
+	parts  [stock.Partitions]bool // partitions that have stock
 	epochs map[stock.PartitionID]int64
 	seqs   map[stock.PartitionID]int64
-	early  map[*process]map[segmentKey]owner.StoredSegment // of the mutant that loads in its claim
+	early  map[*process]map[segmentKey]owner.StoredSegment // stale loads of the LoadBeforeBump mutant
 
-	reach map[uuid.UUID]uint64 // the allocations that each hold has asked for
-	steps map[stepKey]bool     // that were taken
+	requestedMasks map[uuid.UUID]uint64 // the allocations that each hold requested
+	steps          map[stepKey]bool     // move steps already applied
 
-	promises map[uuid.UUID]*promise   // by hold
-	onSeat   map[seatKey]*promise     // the last one
-	fates    map[requestKey]*fate     // what requests were answered
-	counted  map[quotaKey][]uuid.UUID // the holds that ever counted against a limit
-	sales    map[uuid.UUID]bool       // orders that somebody was told are paid
-	ended    map[uuid.UUID]bool       // paid orders that ended by a refund, or of which a part did
-	back     map[orderSeat]bool       // seats whose money goes back
-	batches  map[uuid.UUID]uint64     // what was sent
-	granted  map[*process]map[segmentKey][]grant
-	waited   map[waited]uint64          // holds that were told to try again: the last request that had come by then
-	served   map[stock.PartitionID]bool // since the faults ended
-	strict   bool                       // what was promised by time has to be held
-	lease    bool                       // a session's end by the database is its end by true time
+	promises      map[uuid.UUID]*promise         // by hold
+	onSeat        map[seatKey]*promise           // the latest promise for each seat
+	outcomes      map[requestKey]*requestOutcome // final outcome of each request
+	counted       map[quotaKey][]uuid.UUID       // every hold ever counted against a limit
+	sales         map[uuid.UUID]bool             // orders reported to a client as paid
+	ended         map[uuid.UUID]bool             // paid orders that were fully or partly refunded
+	refundedSeats map[orderSeat]bool             // seats with a refund
+	batches       map[uuid.UUID]uint64           // checksum of each batch sent
+	granted       map[*process]map[segmentKey][]grant
+	lastBusy      map[processHold]uint64     // the request counter when a hold last got a retryable rejection
+	served        map[stock.PartitionID]bool // partitions that had an owner since the faults ended
+	strict        bool                       // hold deadlines are enforced: the database clock does not jump
+	lease         bool                       // sessions expire on time, so leases are checked
 
 	wasSoldOut    map[segmentKey]uint64 // by primary segment: the union of soldOutMasks over all commits
 	cachesCurrent bool                  // no cache or published count predates the last return
@@ -50,44 +50,45 @@ type seatKey struct {
 	seat  stock.SeatID
 }
 
-// promise is what a client was told of a hold: it is the client's until then, by true time, unless the client gives it
-// up.
+// promise is the guarantee that a hold stays valid until a deadline in true time, unless the client waives it by
+// releasing the hold or starting to pay.
 type promise struct {
-	hold  uuid.UUID
-	until time.Duration
-	over  bool
+	hold   uuid.UUID
+	until  time.Duration
+	waived bool
 }
 
-// fate is how a request was answered for good.
-type fate struct {
-	yes     bool
-	no      stock.Code
-	limit   stock.Outcome // of a hold over several segments: the limit that it was refused for
-	effects int
+// requestOutcome is the final result of an idempotent request.
+type requestOutcome struct {
+	granted  bool
+	rejected stock.Code
+	limit    stock.Outcome // the limit that a multi-segment hold exceeded
+	effects  int
 }
 
-// waited is a hold at a process. A copy of its request that waits in line for another copy may have its turn as late as
-// when that was sent away.
-type waited struct {
+// processHold identifies a hold within one process. A duplicate request queues behind the original, so it may be
+// processed as late as the original's retryable rejection.
+type processHold struct {
 	p    *process
 	hold uuid.UUID
 }
 
-// grant is a hold that was granted. Its turn came when its request did, or, where the request stood in line for another
-// copy, when that copy was sent away: which of both the sight from outside does not tell.
+// grant records when a granted hold entered the owner's queue. That is its arrival or, for a queued duplicate, the
+// rejection of the original. The checker cannot distinguish the two, so it keeps both bounds.
 type grant struct {
-	came, turn uint64 // requests of the process, at the earliest and at the latest
-	seq        int64
+	arrived, latest uint64 // bounds, as values of the process's request counter
+	seq             int64
 }
 
 func newChecker(w *World) *checker {
 	c := &checker{
 		w: w, epochs: map[stock.PartitionID]int64{}, seqs: map[stock.PartitionID]int64{},
-		promises: map[uuid.UUID]*promise{}, onSeat: map[seatKey]*promise{}, fates: map[requestKey]*fate{},
+		promises: map[uuid.UUID]*promise{}, onSeat: map[seatKey]*promise{}, outcomes: map[requestKey]*requestOutcome{},
 		counted: map[quotaKey][]uuid.UUID{},
-		sales:   map[uuid.UUID]bool{}, ended: map[uuid.UUID]bool{}, back: map[orderSeat]bool{}, waited: map[waited]uint64{},
-		batches: map[uuid.UUID]uint64{}, granted: map[*process]map[segmentKey][]grant{},
-		strict: !w.plan.clockJumps, lease: true, reach: map[uuid.UUID]uint64{}, steps: map[stepKey]bool{},
+		sales:   map[uuid.UUID]bool{}, ended: map[uuid.UUID]bool{}, refundedSeats: map[orderSeat]bool{},
+		lastBusy: map[processHold]uint64{},
+		batches:  map[uuid.UUID]uint64{}, granted: map[*process]map[segmentKey][]grant{},
+		strict: !w.plan.clockJumps, lease: true, requestedMasks: map[uuid.UUID]uint64{}, steps: map[stepKey]bool{},
 		wasSoldOut: map[segmentKey]uint64{},
 	}
 	for _, f := range w.plan.faults {
@@ -106,11 +107,11 @@ func (c *checker) failUnlessLost(format string, args ...any) {
 	}
 }
 
-func (c *checker) stocked(ref owner.SegmentRef) { c.parts[ref.Part] = true }
+func (c *checker) addStock(ref owner.SegmentRef) { c.parts[ref.Part] = true }
 
 func (c *checker) hasStock(p stock.PartitionID) bool { return c.parts[p] }
 
-// claimed checks that epochs only grow, and that each belongs to one session (I4).
+// claimed checks that epochs strictly increase, so that each belongs to one session (I4).
 func (c *checker) claimed(session int64, got []owner.Claim) {
 	for _, g := range got {
 		if g.Epoch <= c.epochs[g.Part] {
@@ -118,38 +119,38 @@ func (c *checker) claimed(session int64, got []owner.Claim) {
 		}
 		c.epochs[g.Part] = g.Epoch
 		if c.w.tracing() && c.parts[g.Part] {
-			c.w.say("ledger", "session %d claims partition %d: epoch %d, seq %d", session, g.Part, g.Epoch, g.Seq)
+			c.w.tracef("ledger", "session %d claims partition %d: epoch %d, seq %d", session, g.Part, g.Epoch, g.Seq)
 		}
 	}
 }
 
-// serves notes that a partition has an owner again.
-func (c *checker) serves(p *process, pe owner.PartEpoch) {
+// checkServing checks that a process serves a partition only under an epoch that the ledger has issued (I4).
+func (c *checker) checkServing(p *process, pe owner.PartEpoch) {
 	if pe.Epoch > c.w.ledger.part(pe.Part).epoch {
-		c.failUnlessLost("I4: %s serves partition %d under epoch %d, which nobody gave", p.name, pe.Part, pe.Epoch)
+		c.failUnlessLost("I4: %s serves partition %d under epoch %d, which was never issued", p.name, pe.Part, pe.Epoch)
 	}
 }
 
-// stepped checks that a core promises only while its session lives in the ledger.
-func (c *checker) stepped(p *process) {
+// checkLease checks that a core treats its memory as current only while its session is live in the ledger.
+func (c *checker) checkLease(p *process) {
 	if !c.lease {
 		return
 	}
-	for part := range p.on {
+	for part := range p.served {
 		if !c.parts[part] {
 			continue
 		}
 		var id uuid.UUID
 		id[0], id[1] = byte(part>>4), byte(part<<4)
 		if _, stale, _ := p.core.Hold(id); !stale && !c.w.ledger.live(p.session) {
-			c.failUnlessLost("%s promises under session %d, which is over in the ledger", p.name, p.session)
+			c.failUnlessLost("%s serves holds under session %d, which has expired in the ledger", p.name, p.session)
 		}
 		return
 	}
 }
 
-// sent checks that a batch never changes once it was sent.
-func (c *checker) sent(p *process, e owner.SendFlush) {
+// checkBatchUnchanged checks that a resent batch has the same content as the original.
+func (c *checker) checkBatchUnchanged(p *process, e owner.SendFlush) {
 	sum := uint64(e.Batch.Now)
 	for i := range e.Batch.Works {
 		work := &e.Batch.Works[i]
@@ -159,24 +160,24 @@ func (c *checker) sent(p *process, e owner.SendFlush) {
 		}
 	}
 	if first, again := c.batches[e.Batch.ID]; again && first != sum {
-		c.failUnlessLost("%s sends batch %v again with other content", p.name, e.Batch.ID)
+		c.failUnlessLost("%s resends batch %v with different content", p.name, e.Batch.ID)
 	}
 	c.batches[e.Batch.ID] = sum
 }
 
-// arrives and answers see the requests at a core.
-func (c *checker) arrives(p *process, id uint64, part stock.PartitionID, cmd *stock.Command) {
+// requestArrived records a request that reaches a core.
+func (c *checker) requestArrived(p *process, id uint64, part stock.PartitionID, cmd *stock.Command) {
 	if cmd.Kind == stock.KindHold || cmd.Kind == stock.KindLeg {
-		c.reach[cmd.Hold] |= max(cmd.Ask.Allocations, stock.Public.Mask())
+		c.requestedMasks[cmd.Hold] |= max(cmd.Ask.Allocations, stock.Public.Mask())
 	}
 	if c.w.tracing() {
-		c.w.say(p.name, "is asked (%d) for %s of hold %.8v on partition %d", id, kindName(cmd.Kind), cmd.Hold, part)
+		c.w.tracef(p.name, "receives request %d: %s of hold %.8v on partition %d", id, kindName(cmd.Kind), cmd.Hold, part)
 	}
 }
 
-func (c *checker) answers(p *process, id uint64, cmd *stock.Command, r owner.Reply) {
+func (c *checker) checkReply(p *process, id uint64, cmd *stock.Command, r owner.Reply) {
 	if c.w.tracing() {
-		c.w.say(p.name, "answers (%d): code %d problem %d seq %d", id, r.Answer.Code, r.Problem, r.Answer.Seq)
+		c.w.tracef(p.name, "responds to request %d: code %d problem %d seq %d", id, r.Answer.Code, r.Problem, r.Answer.Seq)
 	}
 	if r.Problem != owner.ProblemNone {
 		return
@@ -187,11 +188,11 @@ func (c *checker) answers(p *process, id uint64, cmd *stock.Command, r owner.Rep
 	case stock.CodeOK, stock.CodeReplay, stock.CodeSoldOut, stock.CodeLimitReached, stock.CodeHoldExpired,
 		stock.CodeHoldNotYours, stock.CodeIllegal:
 		if a.Seq == 0 {
-			c.w.fail("%s answers for good (code %d) from memory alone", p.name, a.Code)
+			c.w.fail("%s returns a final result (code %d) without a commit", p.name, a.Code)
 			return
 		}
 		if c.w.ledger.batches[batchKey{part, a.Seq}] == nil {
-			c.failUnlessLost("I2: %s answers (code %d) from flush %d of partition %d, which is not in the ledger",
+			c.failUnlessLost("I2: %s returns code %d from flush %d of partition %d, which is not in the ledger",
 				p.name, a.Code, a.Seq, part)
 			return
 		}
@@ -200,31 +201,32 @@ func (c *checker) answers(p *process, id uint64, cmd *stock.Command, r owner.Rep
 	if a.Code == stock.CodeOK && cmd.Request.Key != noID {
 		if _, outcome, found := c.w.ledger.Replayed(cmd.Request.Scope, cmd.Request.Key); !found ||
 			outcome != stock.OutcomeApplied {
-			c.failUnlessLost("I2: %s says yes to a request that the ledger does not have (outcome %d)", p.name, outcome)
+			c.failUnlessLost("I2: %s reports success for a request that the ledger has not applied (outcome %d)",
+				p.name, outcome)
 		}
 	}
 	if cmd.Kind != stock.KindHold {
 		return
 	}
 	if a.Code == stock.CodeOK {
-		c.fair(p, cmd, grant{id, max(id, c.waited[waited{p, cmd.Hold}]), a.Seq})
+		c.checkArrivalOrder(p, cmd, grant{id, max(id, c.lastBusy[processHold{p, cmd.Hold}]), a.Seq})
 	}
 }
 
-// sentAway notes the holds that were told to try again, also when whoever asked had gone by then: the copies that wait
-// behind them in line come now.
-func (c *checker) sentAway(p *process, batch *owner.Batch, results []owner.WorkResult) {
+// recordBusyHolds records the holds that got a retryable rejection, even if their caller has timed out. Duplicates
+// queued behind them are processed from this point.
+func (c *checker) recordBusyHolds(p *process, batch *owner.Batch, results []owner.WorkResult) {
 	for i, r := range results {
 		for j, outcome := range r.Outcomes {
 			if outcome == stock.OutcomeLimitBusy {
-				c.waited[waited{p, batch.Works[i].Ops[j].Hold}] = p.requests
+				c.lastBusy[processHold{p, batch.Works[i].Ops[j].Hold}] = p.requests
 			}
 		}
 	}
 }
 
-// fair checks that the holds of a segment are granted in the order in which they arrived at its owner (F1).
-func (c *checker) fair(p *process, cmd *stock.Command, g grant) {
+// checkArrivalOrder checks that a segment's holds are granted in the order in which they reached its owner (F1).
+func (c *checker) checkArrivalOrder(p *process, cmd *stock.Command, g grant) {
 	all := c.granted[p]
 	if all == nil {
 		all = map[segmentKey][]grant{}
@@ -232,56 +234,57 @@ func (c *checker) fair(p *process, cmd *stock.Command, g grant) {
 	}
 	key := segmentKey{cmd.Event, cmd.Segment}
 	for _, other := range all[key] {
-		if other.came > g.turn && other.seq < g.seq {
-			c.failUnlessLost("F1: %s granted request %d before request %d, which had come earlier", p.name, other.came, g.came)
+		if other.arrived > g.latest && other.seq < g.seq {
+			c.failUnlessLost("F1: %s granted request %d before request %d, which arrived earlier",
+				p.name, other.arrived, g.arrived)
 		}
 	}
 	all[key] = append(all[key], g)
 }
 
-// asked sees what clients send: who gives a hold up has no claim to it any more.
-func (c *checker) asked(cmd *stock.Command) {
+// clientSent records a client's command. Sending a release waives the hold's promise.
+func (c *checker) clientSent(cmd *stock.Command) {
 	if pr := c.promises[cmd.Hold]; pr != nil && cmd.Kind == stock.KindRelease {
-		pr.over = true
+		pr.waived = true
 	} else if cmd.Kind == stock.KindRelease {
-		c.promises[cmd.Hold] = &promise{hold: cmd.Hold, over: true}
+		c.promises[cmd.Hold] = &promise{hold: cmd.Hold, waived: true}
 	}
 }
 
-// begun notes that an order is being paid: from here the order says what becomes of its hold.
-func (c *checker) begun(id uuid.UUID) {
+// paymentBegan waives the promise of an order's hold: from now on the order's state determines the hold's lifetime.
+func (c *checker) paymentBegan(id uuid.UUID) {
 	if pr := c.promises[c.w.ledger.orders[id].Hold]; pr != nil {
-		pr.over = true
+		pr.waived = true
 	}
 }
 
-// heard sees the answers that reach clients.
-func (c *checker) heard(cl *client, cmd *stock.Command, t told, sent time.Duration) {
+// clientReceived checks a response delivered to a client, and records the promise that it makes (I3).
+func (c *checker) clientReceived(cl *client, cmd *stock.Command, t response, sent time.Duration) {
 	if t.problem != owner.ProblemNone || c.w.loss.diverged {
 		return
 	}
 	c.noteCode(t.Code)
-	c.same(cmd, t)
+	c.checkIdempotent(cmd, t)
 	yes := t.Code == stock.CodeOK || t.Code == stock.CodeReplay
 	if !yes || t.Hold == nil || t.Hold.State != stock.Held {
 		return
 	}
 	if t.Code == stock.CodeReplay {
-		c.w.some[SawReplay]++
+		c.w.seen[SawReplay]++
 	}
 	pr := c.promises[t.Hold.ID]
 	if pr == nil {
 		pr = &promise{hold: t.Hold.ID}
 		c.promises[t.Hold.ID] = pr
 	}
-	pr.until = max(pr.until, sent+time.Duration(t.left)*time.Millisecond*98/100)
+	pr.until = max(pr.until, sent+time.Duration(t.remainingMs)*time.Millisecond*98/100)
 	row := c.w.ledger.holds[t.Hold.ID]
 	if row == nil {
 		c.failUnlessLost("I3: hold %.8v was granted and is not in the ledger", t.Hold.ID)
 		return
 	}
 	if row.Order != noID && c.w.ledger.orders[row.Order].State != steps.PendingPayment {
-		pr.over = true
+		pr.waived = true
 	}
 	if !pr.valid(c.w.now) || !c.strict {
 		return
@@ -294,41 +297,43 @@ func (c *checker) heard(cl *client, cmd *stock.Command, t told, sent time.Durati
 	for _, s := range t.Hold.Seats {
 		if seat := c.w.ledger.segments[segmentKey{row.segment.event, s.Seat.Segment()}].seats[s.Seat.Index()]; seat == nil ||
 			seat.Hold != pr.hold {
-			c.failUnlessLost("I3: seat %d is promised under hold %.8v, and is not its in the ledger", s.Seat, pr.hold)
+			c.failUnlessLost("I3: seat %d is promised under hold %.8v, but the ledger does not assign it to that hold",
+				s.Seat, pr.hold)
 		}
 		c.onSeat[seatKey{t.Hold.Event, s.Seat}] = pr
 	}
 }
 
-func (p *promise) valid(now time.Duration) bool { return p != nil && !p.over && p.until > now }
+func (p *promise) valid(now time.Duration) bool { return p != nil && !p.waived && p.until > now }
 
-// same checks that one request is answered in one way for good (I9). A hold that was granted may be over later.
-func (c *checker) same(cmd *stock.Command, t told) {
+// checkIdempotent checks that a request is never both granted and rejected (I9). A retry may still find that a granted
+// hold has expired.
+func (c *checker) checkIdempotent(cmd *stock.Command, t response) {
 	if cmd.Request.Key == noID {
 		return
 	}
-	f := c.fateOf(cmd.Request)
+	f := c.outcomeOf(cmd.Request)
 	switch t.Code {
 	case stock.CodeOK:
-		if f.no != 0 {
-			c.failUnlessLost("I9: a request that was refused (code %d) was granted later", f.no)
+		if f.rejected != 0 {
+			c.failUnlessLost("I9: a rejected request (code %d) was granted later", f.rejected)
 		}
-		f.yes = true
+		f.granted = true
 	case stock.CodeLimitReached:
-		if f.yes {
-			c.failUnlessLost("I9: a request that was granted was refused (code %d) later", t.Code)
+		if f.granted {
+			c.failUnlessLost("I9: a granted request was rejected (code %d) later", t.Code)
 		}
-		f.no = t.Code
+		f.rejected = t.Code
 	default:
 	}
 }
 
-func (c *checker) fateOf(r stock.Request) *fate {
+func (c *checker) outcomeOf(r stock.Request) *requestOutcome {
 	key := requestKey{r.Scope, r.Key}
-	f := c.fates[key]
+	f := c.outcomes[key]
 	if f == nil {
-		f = &fate{}
-		c.fates[key] = f
+		f = &requestOutcome{}
+		c.outcomes[key] = f
 	}
 	return f
 }
@@ -336,21 +341,21 @@ func (c *checker) fateOf(r stock.Request) *fate {
 func (c *checker) noteCode(code stock.Code) {
 	switch code {
 	case stock.CodeSoldOut:
-		c.w.some[SawSoldOut]++
+		c.w.seen[SawSoldOut]++
 	case stock.CodeAllHeld:
-		c.w.some[SawAllHeld]++
+		c.w.seen[SawAllHeld]++
 	case stock.CodeSeatTaken:
-		c.w.some[SawSeatTaken]++
+		c.w.seen[SawSeatTaken]++
 	case stock.CodeLimitReached:
-		c.w.some[SawLimit]++
+		c.w.seen[SawLimit]++
 	case stock.CodeHoldExpired, stock.CodeNoHold, stock.CodeIllegal:
-		c.w.some[SawFinalNo]++
+		c.w.seen[SawFinalNo]++
 	default:
 	}
 }
 
-// changed checks that nothing is lost or made in memory (I8).
-func (c *checker) changed(e owner.Changed) {
+// checkCounts checks that each segment's in-memory counters add up to its capacity (I8).
+func (c *checker) checkCounts(e owner.Changed) {
 	for _, s := range e.Segments {
 		if n := s.Counts; n.Free < 0 || n.Free+n.Held+n.Paying+n.Sold != n.Capacity {
 			c.w.fail("I8: segment %d of event %d has %+v in memory", s.Segment, s.Event, n)
@@ -362,8 +367,8 @@ var kindNames = map[stock.Kind]string{
 	stock.KindHold: "hold", stock.KindExtend: "extend", stock.KindPin: "pin", stock.KindUnpin: "unpin",
 	stock.KindRelease: "release", stock.KindExpire: "expire",
 	stock.KindSell: "sell", stock.KindRefund: "refund", stock.KindOrder: "order", stock.KindNote: "note",
-	stock.KindGrantOut: "grant", stock.KindGrantIn: "taking", stock.KindLeg: "leg", stock.KindUnleg: "end of the leg",
-	stock.KindAllot: "step of a move",
+	stock.KindGrantOut: "grant", stock.KindGrantIn: "taking", stock.KindLeg: "leg", stock.KindUnleg: "leg release",
+	stock.KindAllot: "move step",
 }
 
 func kindName(k stock.Kind) string { return kindNames[k] }

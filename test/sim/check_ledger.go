@@ -11,13 +11,13 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// committed checks a flush: whether it was allowed to write at all, each of its operations, and what it left behind.
-func (c *checker) committed(p *process, b *owner.Batch, results FlushResult, owned []bool) {
+// checkFlush checks a committed flush: its fencing (I5), each operation, and the resulting rows.
+func (c *checker) checkFlush(p *process, b *owner.Batch, results FlushResult, owned []bool) {
 	applied, refused := 0, 0
 	for i := range b.Works {
 		w := &b.Works[i]
 		if results.Works[i].Fenced || results.Resent[i] {
-			c.w.mix(uint64(w.Part), uint64(w.Seq), 99)
+			c.w.hashValues(uint64(w.Part), uint64(w.Seq), 99)
 			continue
 		}
 		if !owned[i] || !c.w.loss.diverged && (w.Seq != c.seqs[w.Part]+1 || w.Epoch != c.epochs[w.Part]) {
@@ -28,127 +28,127 @@ func (c *checker) committed(p *process, b *owner.Batch, results FlushResult, own
 		c.seqs[w.Part] = w.Seq
 		for j, op := range w.Ops {
 			outcome := results.Works[i].Outcomes[j]
-			c.w.mix(uint64(w.Part), uint64(w.Seq), uint64(op.Kind), uint64(outcome))
+			c.w.hashValues(uint64(w.Part), uint64(w.Seq), uint64(op.Kind), uint64(outcome))
 			if c.w.tracing() {
-				c.w.say("ledger", "%s flush %d of partition %d epoch %d: %s of hold %.8v: outcome %d, seats %d", p.name, w.Seq,
+				c.w.tracef("ledger", "%s flush %d of partition %d epoch %d: %s of hold %.8v: outcome %d, seats %d", p.name, w.Seq,
 					w.Part, w.Epoch, kindName(op.Kind), op.Hold, outcome, seatsOf(op))
 			}
 			if outcome == stock.OutcomeApplied {
 				applied++
 				c.w.loss.applied(op)
-				c.operation(op)
+				c.checkOperation(op)
 			} else {
 				refused++
-				c.refused(op, outcome)
+				c.recordRejection(op, outcome)
 			}
 		}
 	}
 	if applied > 0 && refused > 0 {
-		c.w.some[SawBatchWithRefusal]++
+		c.w.seen[SawBatchWithRefusal]++
 	}
-	c.after(b)
+	c.checkRowsAfterFlush(b)
 }
 
-func (c *checker) refused(op *stock.Op, outcome stock.Outcome) {
+func (c *checker) recordRejection(op *stock.Op, outcome stock.Outcome) {
 	c.w.loss.rejected(op)
 	switch outcome {
 	case stock.OutcomeReplay:
 		switch op.Kind {
 		case stock.KindGrantOut:
-			c.w.some[SawGrantAgain]++
+			c.w.seen[SawGrantAgain]++
 		case stock.KindAllot:
-			c.w.some[SawStepAgain]++
+			c.w.seen[SawStepAgain]++
 		}
 	case stock.OutcomeOrderLocked:
-		c.w.some[SawOrderLocked]++
+		c.w.seen[SawOrderLocked]++
 	case stock.OutcomeOrderNo:
-		c.w.some[SawOrderNo]++
+		c.w.seen[SawOrderNo]++
 	case stock.OutcomeGrantGone:
-		c.w.some[SawGrantGone]++
+		c.w.seen[SawGrantGone]++
 	case stock.OutcomeNotSold:
-		c.w.some[SawNotSold]++
+		c.w.seen[SawNotSold]++
 	case stock.OutcomeNotTrying:
-		c.w.some[SawLegLate]++
+		c.w.seen[SawLegLate]++
 	case stock.OutcomeLegStays:
-		c.w.some[SawLegKept]++
+		c.w.seen[SawLegKept]++
 	default:
 		if dimension, used := outcome.Limit(); dimension != 0 && used == 0 {
-			c.w.some[SawOverLimitAtFirst]++
+			c.w.seen[SawOverLimitAtFirst]++
 		}
 	}
 }
 
-// operation checks one operation that was written, against the orders and the promises of this moment.
-func (c *checker) operation(op *stock.Op) {
+// checkOperation checks an applied operation against the current orders and promises.
+func (c *checker) checkOperation(op *stock.Op) {
 	if op.Request.Key != noID && op.Kind != stock.KindNote {
-		if f := c.fateOf(op.Request); f.effects > 0 {
-			c.failUnlessLost("I9: a request had an effect twice: %s of hold %.8v", kindName(op.Kind), op.Hold)
+		if f := c.outcomeOf(op.Request); f.effects > 0 {
+			c.failUnlessLost("I9: a request was applied twice: %s of hold %.8v", kindName(op.Kind), op.Hold)
 		} else {
 			f.effects++
 		}
 	}
 	o := c.w.ledger.orders[op.Order]
 	if op.Kind == stock.KindHold || op.Kind == stock.KindLeg {
-		c.inReach(op)
+		c.checkRequestedAllocations(op)
 	}
 	pr := c.promises[op.Hold]
 	switch op.Kind {
 	case stock.KindAllot:
-		c.step(op)
+		c.checkMoveStep(op)
 	case stock.KindHold:
 		for _, q := range op.Quotas {
 			key := quotaKey{op.Event, q.Dimension, q.Key}
-			if !slices.Contains(c.counted[key], op.Hold) { // a document may stand for several seats
+			if !slices.Contains(c.counted[key], op.Hold) { // one document may cover several seats
 				c.counted[key] = append(c.counted[key], op.Hold)
 			}
 		}
-		c.untold(op)
+		c.checkSeatsUnpromised(op)
 	case stock.KindLeg, stock.KindUnleg:
-		c.leg(op)
+		c.checkLeg(op)
 	case stock.KindExpire:
-		c.w.some[SawExpired]++
+		c.w.seen[SawExpired]++
 		if c.strict && pr.valid(c.w.now+c.w.clockError()) {
-			c.failUnlessLost("I3: hold %.8v expired %v before the time that its client was told", op.Hold, pr.until-c.w.now)
+			c.failUnlessLost("I3: hold %.8v expired %v before the deadline reported to its client", op.Hold, pr.until-c.w.now)
 		}
 	case stock.KindRelease:
-		c.w.some[SawReleased]++
+		c.w.seen[SawReleased]++
 	case stock.KindPin:
 		if o == nil || o.State != steps.Paying || o.Attempt != op.Attempt {
-			c.w.fail("I6: seats are pinned to attempt %d of an order that is not being paid by it: %+v", op.Attempt, o)
+			c.w.fail("I6: seats are pinned to attempt %d, which is not the order's current payment: %+v", op.Attempt, o)
 		}
 		if h := c.w.ledger.holds[op.Hold]; h.state != holdHeld {
 			c.w.fail("M2: seats of hold %.8v, which has ended and is being freed, are pinned for order %.8v", op.Hold, op.Order)
 		}
 	case stock.KindSell:
 		if h := c.w.ledger.holds[op.Hold]; h.wide() && h.state == holdEnded {
-			c.w.some[SawWideSold]++
+			c.w.seen[SawWideSold]++
 		}
 		if o == nil || o.State != steps.Paid && o.State != steps.Issued || o.Attempt != op.Attempt {
-			c.w.fail("I6: seats are sold for attempt %d of an order that is not paid by it: %+v", op.Attempt, o)
+			c.w.fail("I6: seats are sold for attempt %d, which has not paid the order: %+v", op.Attempt, o)
 		}
 	case stock.KindUnpin:
 		if o == nil || o.Attempt == op.Attempt && (o.State == steps.Paying || o.State == steps.Paid ||
 			o.State == steps.Issued || o.State == steps.Stuck) {
-			c.w.fail("I6: seats are taken from attempt %d of an order that counts on them: %+v", op.Attempt, o)
+			c.w.fail("I6: seats are unpinned from attempt %d while the order still needs them: %+v", op.Attempt, o)
 		}
 	case stock.KindRefund:
 		for _, m := range op.Moves {
-			if !c.back[orderSeat{op.Order, m.Seat}] {
-				c.failUnlessLost("I2: seat %d of order %.8v comes back without a refund", m.Seat, op.Order)
+			if !c.refundedSeats[orderSeat{op.Order, m.Seat}] {
+				c.failUnlessLost("I2: seat %d of order %.8v is released without a refund", m.Seat, op.Order)
 			}
 		}
 	case stock.KindNote:
-		c.soldOut(op)
+		c.checkSoldOut(op)
 	case stock.KindGrantOut:
-		c.w.some[SawGrantGiven]++
+		c.w.seen[SawGrantGiven]++
 	case stock.KindGrantIn:
-		c.w.some[SawGrantTaken]++
+		c.w.seen[SawGrantTaken]++
 	default:
 	}
 }
 
-// untold checks that seats that are taken are promised to nobody else.
-func (c *checker) untold(op *stock.Op) {
+// checkSeatsUnpromised checks that an operation takes no seat that is still promised to another hold (I3).
+func (c *checker) checkSeatsUnpromised(op *stock.Op) {
 	for _, m := range op.Moves {
 		if other := c.onSeat[seatKey{op.Event, m.Seat}]; other.valid(c.w.now+c.w.clockError()) && other.hold != op.Hold {
 			c.failUnlessLost("I3: seat %d is given to hold %.8v while it is promised under hold %.8v for %v", m.Seat, op.Hold,
@@ -157,64 +157,65 @@ func (c *checker) untold(op *stock.Op) {
 	}
 }
 
-// soldOut checks that nobody is told so while a place may still come: in this segment, in another of its area, or on
-// its way between them.
-func (c *checker) soldOut(op *stock.Op) {
+// checkSoldOut checks that "sold out" is recorded only when nothing is unsold in the segment, in the other shards of
+// its area, or in transit between them.
+func (c *checker) checkSoldOut(op *stock.Op) {
 	s := c.w.ledger.segments[segmentKey{op.Event, op.Segment}]
-	if op.Refused == stock.CodeSoldOut && !soldTogether(c.w.ledger.areaOf(op.Event, s.home)) {
-		c.w.fail("segment %d is called sold out with %d of %d sold, and there are places in its area",
+	if op.Refused == stock.CodeSoldOut && !allSold(c.w.ledger.areaOf(op.Event, s.home)) {
+		c.w.fail("segment %d is reported sold out with %d of %d sold, but its area has unsold units",
 			op.Segment, s.sold, s.capacity)
 	}
 }
 
-// after checks what a flush touched: the seats against the counters, and the counters of buyers against their holds.
-func (c *checker) after(b *owner.Batch) {
+// checkRowsAfterFlush checks the segment counters and purchase limit counters that a flush has changed.
+func (c *checker) checkRowsAfterFlush(b *owner.Batch) {
 	for i := range b.Works {
 		for _, op := range b.Works[i].Ops {
 			if len(op.Moves) > 0 || op.Kind == stock.KindGrantOut || op.Kind == stock.KindGrantIn ||
 				op.Kind == stock.KindAllot {
 				s := c.w.ledger.segments[segmentKey{op.Event, op.Segment}]
-				c.conserved(s)
+				c.checkSegmentCounters(s)
 				c.recordSoldOut(s)
 			}
 			quotas := op.Quotas
 			if h := c.w.ledger.holds[op.Hold]; op.Leg && h != nil {
-				quotas = h.Quotas // what the owner of a leg may not know of
+				quotas = h.Quotas // the owner of a leg may not have all of the hold's quotas
 				if op.Kind == stock.KindRefund && slices.ContainsFunc(quotas, isDocument) {
-					c.w.some[SawWideBack]++
+					c.w.seen[SawWideBack]++
 				}
 			}
 			for _, q := range quotas {
-				c.limited(quotaKey{op.Event, q.Dimension, q.Key}, q.Limit)
+				c.checkQuota(quotaKey{op.Event, q.Dimension, q.Key}, q.Limit)
 			}
 		}
 	}
 }
 
-// conserved checks I1 and I8 for one segment of the ledger.
-func (c *checker) conserved(s *segmentRow) {
+// checkSegmentCounters checks that a segment's counters and sales match its seat rows (I1, I8).
+func (c *checker) checkSegmentCounters(s *segmentRow) {
 	if c.w.plan.moves {
-		c.allotted(s)
+		c.checkAllocations(s)
 	}
 	var n [4]int32
 	for _, seat := range s.seats {
 		n[seat.State]++
 		if (seat.sold != nil) != (seat.State == stock.Sold) {
-			c.w.fail("I1: seat %d is in state %d, and its sale says otherwise", seat.Seat, seat.State)
+			c.w.fail("I1: seat %d is in state %d, which contradicts its sale row", seat.Seat, seat.State)
 		}
 	}
 	taken := n[stock.Held] + n[stock.Paying] + n[stock.Sold]
 	if n[stock.Held] != s.held || n[stock.Paying] != s.paying || n[stock.Sold] != s.sold || taken > s.capacity {
-		c.w.fail("I8: segment %d counts %d, %d, %d; its seats say %v", s.ref.Segment, s.held, s.paying, s.sold, n)
+		c.w.fail("I8: segment %d has counters %d, %d, %d, but its seats add up to %v",
+			s.ref.Segment, s.held, s.paying, s.sold, n)
 	}
-	if refs := c.w.refs(s.ref.Event, s.ref.Segment); refs != nil {
-		c.constant(s.ref.Event, s.home)
+	if refs := c.w.areaShards(s.ref.Event, s.ref.Segment); refs != nil {
+		c.checkAreaCapacity(s.ref.Event, s.home)
 	}
 }
 
-// constant checks I1 for an area: the capacities of its segments and what is on its way between them make what it was
-// put on sale with.
-func (c *checker) constant(event stock.EventID, home stock.SegmentNo) {
+// checkAreaCapacity checks that the capacities of an area's shards and its transfers in flight add up to the area's
+// configured capacity (I1).
+func (c *checker) checkAreaCapacity(event stock.EventID, home stock.SegmentNo) {
 	var opened, capacity, under int32
 	for _, s := range c.w.ledger.areaOf(event, home) {
 		opened, capacity = opened+s.opened+s.added, capacity+s.capacity
@@ -225,13 +226,13 @@ func (c *checker) constant(event stock.EventID, home stock.SegmentNo) {
 		}
 	}
 	if capacity+under != opened {
-		c.w.fail("I1: the area of segment %d has %d places and %d on their way, and was put on sale with %d",
+		c.w.fail("I1: the area of segment %d has %d units and %d in transit, but its capacity is %d",
 			home, capacity, under, opened)
 	}
 }
 
-// limited checks I7 for one counter.
-func (c *checker) limited(key quotaKey, limit int32) {
+// checkQuota checks that a purchase limit counter equals the seats held or bought, and is within the limit (I7).
+func (c *checker) checkQuota(key quotaKey, limit int32) {
 	var n int32
 	for _, id := range c.counted[key] {
 		h := c.w.ledger.holds[id]
@@ -245,11 +246,11 @@ func (c *checker) limited(key quotaKey, limit int32) {
 		for _, q := range h.Quotas {
 			switch {
 			case quotaKey{key.event, q.Dimension, q.Key} != key || h.state == holdDropped:
-			case h.counts() && isDocument(q):
+			case h.countsTowardLimits() && isDocument(q):
 				if !slices.Contains(back, q.Seat) {
 					n++
 				}
-			case h.counts(): // what was sold of a wide hold and given back counts no more, though the hold is not over
+			case h.countsTowardLimits(): // refunded seats of a multi-segment hold no longer count, even if it is still live
 				n += h.Quantity - int32(len(back))
 			case isDocument(q):
 				if q.Seat != 0 && sold(c.w.ledger.segments[segmentKey{key.event, q.Seat.Segment()}].seats[q.Seat.Index()]) {
@@ -271,18 +272,19 @@ func (c *checker) limited(key quotaKey, limit int32) {
 	}
 }
 
-// pinTruth is whether an order waits for a payment's attempt with every seat pinned to it.
-type pinTruth struct{ known, pinned, waits bool }
+// pinState records whether all of an order's seats are pinned to a payment attempt, and whether the order is waiting
+// for that attempt.
+type pinState struct{ known, pinned, waits bool }
 
-func (c *checker) pins(ref string) pinTruth {
+func (c *checker) pins(ref string) pinState {
 	l := c.w.ledger
 	if p := l.payments[l.byRef[ref]]; p != nil {
 		return c.pinsOf(p.OrderID, p.Attempt)
 	}
-	return pinTruth{}
+	return pinState{}
 }
 
-func (c *checker) pinsOf(id uuid.UUID, attempt int32) pinTruth {
+func (c *checker) pinsOf(id uuid.UUID, attempt int32) pinState {
 	o := c.w.ledger.orders[id]
 	n := 0
 	for _, no := range segmentsOf(o) {
@@ -292,52 +294,53 @@ func (c *checker) pinsOf(id uuid.UUID, attempt int32) pinTruth {
 			}
 		}
 	}
-	return pinTruth{true, n == len(o.Lines), (o.State == steps.Paying || o.State == steps.Stuck) && o.Attempt == attempt}
+	return pinState{true, n == len(o.Lines), (o.State == steps.Paying || o.State == steps.Stuck) && o.Attempt == attempt}
 }
 
-// decided checks the commit point of a sale.
-func (c *checker) decided(f Fact, v Verdict, truth pinTruth) {
+// checkVerdict checks that a payment is accepted only if the order's seats are pinned, and is not rejected as unpinned
+// if they are (I6).
+func (c *checker) checkVerdict(f Fact, v Verdict, truth pinState) {
 	if c.w.tracing() {
-		c.w.say("ledger", "fact %.20s of order %.8v: verdict %d again %v", f.ID, v.Order, v.Code, v.Again)
+		c.w.tracef("ledger", "fact %.20s of order %.8v: verdict %d again %v", f.ID, v.Order, v.Code, v.Again)
 	}
-	c.w.mix(uint64(v.Code), uint64(v.Order[2]))
+	c.w.hashValues(uint64(v.Code), uint64(v.Order[2]))
 	switch {
 	case v.Again:
 	case v.Code == steps.FactPaid:
-		c.w.some[SawPaid]++
+		c.w.seen[SawPaid]++
 		if !truth.pinned || !truth.waits {
 			c.w.fail("I6: order %.8v is paid while its seats are not pinned to the attempt", v.Order)
 		}
 	case v.Code == steps.FactNotPinned:
-		c.w.some[SawNotPinned]++
+		c.w.seen[SawNotPinned]++
 		if truth.pinned {
-			c.w.fail("I6: the payment of order %.8v is turned away although its seats are pinned", v.Order)
+			c.w.fail("I6: the payment of order %.8v is rejected although its seats are pinned", v.Order)
 		}
 	}
 }
 
-// attemptEnded checks that the payment of a valid hold is never refused (I6). The bank here refuses no payment:
-// an attempt that ends before it has one had a seat that could not be pinned.
+// attemptEnded reports a violation of I6. The simulated provider never rejects the creation of a payment, so an attempt
+// can end this early only if a seat of a valid hold could not be pinned.
 func (c *checker) attemptEnded(id uuid.UUID, attempt int32, reason string) {
 	c.failUnlessLost("I6: attempt %d of order %.8v was ended while it was being paid: %s", attempt, id, reason)
 }
 
-// paid notes that somebody was told that an order is paid: from here it stays so (I2).
-func (c *checker) paid(id uuid.UUID) {
+// reportedPaid records that a client saw the order as paid. It must stay paid until it is refunded (I2).
+func (c *checker) reportedPaid(id uuid.UUID) {
 	c.sales[id] = true
 	c.stillPaid(id)
 }
 
-// owners notes which partitions have an owner since the faults ended.
-func (c *checker) owners() {
+// recordOwners marks the partitions that currently have an owner as served.
+func (c *checker) recordOwners() {
 	for _, p := range c.w.alive() {
-		for part := range p.on {
+		for part := range p.served {
 			c.served[part] = true
 		}
 	}
 }
 
-// unserved are the partitions that have had no owner since the faults ended.
+// unserved returns the partitions that have had no owner since the faults ended.
 func (c *checker) unserved() []stock.PartitionID {
 	var parts []stock.PartitionID
 	for _, ref := range c.w.catalog {
@@ -348,8 +351,9 @@ func (c *checker) unserved() []stock.PartitionID {
 	return parts
 }
 
-// quiet is whether everything has reached an end: orders, holds, money, partitions.
-func (c *checker) quiet() string {
+// pendingWork describes an order, hold, payment or partition that has not reached a final state. It returns "" if there
+// is none.
+func (c *checker) pendingWork() string {
 	l := c.w.ledger
 	for _, id := range l.sortedOrders(func(*Order) bool { return true }) {
 		switch o := l.orders[id]; o.State {
@@ -360,35 +364,35 @@ func (c *checker) quiet() string {
 	}
 	for _, s := range l.sortedSegments() {
 		if len(s.live) > 0 {
-			return "hold " + slices.SortedFunc(maps.Keys(s.live), byID)[0].String()[:8] + " lives"
+			return "hold " + slices.SortedFunc(maps.Keys(s.live), byID)[0].String()[:8] + " is still live"
 		}
 	}
-	if why := c.untied(); why != "" {
+	if why := c.pendingWideHolds(); why != "" {
 		return why
 	}
 	if slices.ContainsFunc(l.moves, func(m *moveRow) bool { return !m.done }) {
 		return "a move is running"
 	}
 	if len(l.GrantsUntaken()) > 0 {
-		return "a grant is on its way"
+		return "a capacity transfer is in flight"
 	}
-	if why := c.moneyUnder(); why != "" {
+	if why := c.pendingPayments(); why != "" {
 		return why
 	}
-	return c.idle()
+	return c.pendingProcessWork()
 }
 
-// idle describes what a process is still doing, or a partition without an owner. It returns "" if there is neither.
-func (c *checker) idle() string {
+// pendingProcessWork describes a busy process or a partition without an owner. It returns "" if there is neither.
+func (c *checker) pendingProcessWork() string {
 	for _, p := range c.w.alive() {
 		if len(p.waiters) > 0 {
-			return p.name + " owes answers"
+			return p.name + " has unanswered requests"
 		}
 		if p.leaving {
 			return p.name + " is leaving"
 		}
 	}
-	if text := c.owned(); text != "" {
+	if text := c.ownershipProblem(); text != "" {
 		return text
 	}
 	for _, p := range c.w.alive() {
@@ -401,22 +405,23 @@ func (c *checker) idle() string {
 	return ""
 }
 
-// owned is whether each partition with stock has one owner, which the row names.
-func (c *checker) owned() string {
+// ownershipProblem returns "" if each partition with stock has exactly one owner, which matches the ledger and has
+// loaded its segments. Otherwise it describes the problem.
+func (c *checker) ownershipProblem() string {
 	for _, ref := range c.w.catalog {
 		var owners []*process
 		for _, p := range c.w.alive() {
-			if p.on[ref.Part] > 0 {
+			if p.served[ref.Part] > 0 {
 				owners = append(owners, p)
 			}
 		}
 		if len(owners) != 1 {
-			return "a partition has not one owner"
+			return "a partition does not have exactly one owner"
 		}
 		row := c.w.ledger.part(ref.Part)
-		if row.epoch != owners[0].on[ref.Part] || c.w.ledger.sessions[row.session] == nil ||
+		if row.epoch != owners[0].served[ref.Part] || c.w.ledger.sessions[row.session] == nil ||
 			c.w.ledger.sessions[row.session].node != owners[0].id {
-			return "a partition is served by somebody else than its row says"
+			return "a partition's owner differs from the ledger"
 		}
 		if _, ok := owners[0].core.Segment(ref.Event, ref.Segment); !ok {
 			return "a segment was not loaded"
@@ -425,22 +430,23 @@ func (c *checker) owned() string {
 	return ""
 }
 
-// settled checks at the end that memory is as the ledger, and that what was told is true.
-func (c *checker) settled() {
+// checkFinalState checks, at the end of a run, that paid orders are still paid, memory matches the ledger, and payments
+// match seats.
+func (c *checker) checkFinalState() {
 	for _, id := range slices.SortedFunc(maps.Keys(c.sales), byID) {
 		c.stillPaid(id)
 	}
-	c.sameAsLedger()
-	c.goods()
+	c.checkMemory()
+	c.checkPaymentsMatchSeats()
 }
 
-// sameAsLedger checks that the memory of each owner equals the ledger (I8).
-func (c *checker) sameAsLedger() {
+// checkMemory checks that each owner's memory matches the ledger (I8).
+func (c *checker) checkMemory() {
 	l := c.w.ledger
 	for _, s := range l.sortedSegments() {
-		c.conserved(s)
+		c.checkSegmentCounters(s)
 		for _, p := range c.w.alive() {
-			if p.on[s.ref.Part] == 0 {
+			if p.served[s.ref.Part] == 0 {
 				continue
 			}
 			withheld := func(seat *seatRow) bool { return l.withheld(seatKey{s.ref.Event, seat.Seat}) }
@@ -451,14 +457,14 @@ func (c *checker) sameAsLedger() {
 				}
 			}
 			if held == s.held {
-				c.sameLots(p, s)
+				c.checkOwnerAllocations(p, s)
 			}
 			engine := p.core.Engine(s.ref.Event, s.ref.Segment).(*stock.Segment)
 			if err := engine.Check(); err != nil {
 				c.w.fail("I8: segment %d in the memory of %s: %v", s.ref.Segment, p.name, err)
 			}
 			if n := engine.Counts(); n.Held != held || n.Paying != s.paying || n.Sold != s.sold || n.Capacity != s.capacity {
-				c.w.fail("I8: segment %d has %+v in the memory of %s, the ledger says %d, %d, %d of %d", s.ref.Segment, n, p.name,
+				c.w.fail("I8: segment %d has %+v in the memory of %s, the ledger has %d, %d, %d of %d", s.ref.Segment, n, p.name,
 					held, s.paying, s.sold, s.capacity)
 			}
 			for i, state := range engine.States(nil) {

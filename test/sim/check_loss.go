@@ -13,8 +13,8 @@ import (
 // branches is the number of histories in a run: the original ledger's and its copy's.
 const branches = 2
 
-// commit is a position in the write-ahead log of one branch. The checker uses it, and not the marks, to know what a
-// ledger has lost.
+// commit is a position in the write-ahead log of one branch. The checker uses it instead of the marks to determine what
+// a ledger has lost.
 type commit struct {
 	branch         int
 	no, generation int64
@@ -48,29 +48,29 @@ func (l *Ledger) lacks(k knowledge) bool {
 	})
 }
 
-// processTruth is what the checker knows about a process.
+// processTruth is the checker's ground truth about a process.
 type processTruth struct {
-	own, known knowledge                  // commits acknowledged to it; those, and the ones that peers have reported
-	granted    knowledge                  // those of its own that held, pinned or sold a seat
-	contact    map[*process]time.Duration // peers that it can reach without interruption, and since when
+	own, known knowledge                  // own: acknowledged to it; known: also those reported by peers
+	granted    knowledge                  // own commits that held, pinned or sold a seat
+	contact    map[*process]time.Duration // reachable peers, with the start of the uninterrupted contact
 	memory     map[seatKey]heldSale       // pinned and sold seats of the partitions that it serves
-	discarded  []movement                 // those that it dropped although the ledger had not taken the partition away
-	registered bool                       // the promoted copy has a recent session of it, and lacks one of its commits
+	discarded  []movement                 // sales dropped from memory that it must still report as evidence
+	registered bool                       // the promoted copy has its recent session but lacks one of its commits
 }
 
-// heldSale is a pinned or sold seat in the memory of one tenure.
+// heldSale is a pinned or sold seat that a process has in memory, with the partition epoch that loaded or wrote it.
 type heldSale struct {
 	movement
 	tenure owner.PartEpoch
 }
 
-// epochTruth is what the checker knows about one epoch of a process's connections.
+// epochTruth is the checker's ground truth about one epoch of a process's connections.
 type epochTruth struct {
 	process     *process
 	ledger      *Ledger
 	began       time.Duration          // when its barrier requested marks
 	newTimeline bool                   // no barrier had passed on the server's timeline at its first call
-	known       map[*process]knowledge // by each live process at that time
+	known       map[*process]knowledge // the commits known to each live process at that time
 	reached     []*process             // live processes that it could reach throughout the barrier, including its own
 }
 
@@ -85,7 +85,7 @@ type lossChecker struct {
 	protected  []evidenceKey // lost sales that the recovery had to quarantine
 }
 
-// branch returns a copy of l whose further commits belong to a history of their own.
+// branch returns a copy of l whose future commits form a separate history.
 func (c *lossChecker) branch(l *Ledger) *Ledger {
 	clone := l.clone()
 	clone.branch++
@@ -140,7 +140,7 @@ func (c *lossChecker) delayed(p, q *process, delay time.Duration) {
 	}
 }
 
-// reaches reports whether p has been able to reach q from a time until now.
+// reaches reports whether p has been able to reach q continuously since from.
 func reaches(p, q *process, from time.Duration) bool {
 	since, ok := p.truth.contact[q]
 	return p == q || ok && since <= from
@@ -152,7 +152,7 @@ func (c *lossChecker) dialed(p *process, conn *conn) {
 	c.epochs[conn] = &epochTruth{process: p, ledger: s.ledger, newTimeline: s.ledger.timeline != s.timeline}
 }
 
-// barrierBegins records what each process knows when p starts to collect marks.
+// barrierBegins records the commits known to each process when p starts to collect marks.
 func (c *lossChecker) barrierBegins(p *process) {
 	e := c.epochs[p.conn]
 	e.began, e.known = c.w.now, map[*process]knowledge{}
@@ -182,7 +182,7 @@ func (c *lossChecker) confirmed(p *process) {
 		return
 	}
 	if c.selling = append(c.selling, e); l.lacks(c.all) {
-		c.w.some[SawLossWithoutWitness]++
+		c.w.seen[SawLossWithoutWitness]++
 	}
 }
 
@@ -242,8 +242,8 @@ func (c *lossChecker) loaded(p *process, tenures []owner.PartEpoch, segments []o
 	}
 }
 
-// tenureEnded removes a partition from the checker's copy of the process's memory. The process still owes its sales as
-// evidence, unless a running server that has them ended the tenure.
+// tenureEnded removes a partition from the checker's copy of the process's memory. The process must still report its
+// sales as evidence, unless a running server that has those sales ended the ownership.
 func (c *lossChecker) tenureEnded(p *process, tenure owner.PartEpoch) {
 	for key, sale := range p.truth.memory {
 		if sale.tenure != tenure {
@@ -257,7 +257,7 @@ func (c *lossChecker) tenureEnded(p *process, tenure owner.PartEpoch) {
 	}
 }
 
-// owns reports whether a tenure still has its partition, under a live session.
+// owns reports whether tenure is the partition's current epoch and its session is live.
 func (l *Ledger) owns(tenure owner.PartEpoch) bool {
 	row := l.part(tenure.Part)
 	return row.epoch == tenure.Epoch && l.live(row.session)
@@ -286,9 +286,9 @@ func (c *lossChecker) rejected(op *stock.Op) {
 	switch {
 	case !leadsToSale(op.Kind):
 	case c.w.ledger.halted:
-		c.w.some[SawFlushHalted]++
+		c.w.seen[SawFlushHalted]++
 	case blocks(c.protected, op):
-		c.w.some[SawQuarantined]++
+		c.w.seen[SawQuarantined]++
 	}
 }
 
@@ -303,18 +303,18 @@ func (c *lossChecker) orderMoved(o *Order) {
 func (c *lossChecker) halted(p *process, conn *conn, reason string, forSilence bool) {
 	c.everHalted = true
 	if !forSilence {
-		c.w.some[SawHalt]++
+		c.w.seen[SawHalt]++
 		if l := conn.server.ledger; !l.lacks(c.all) {
 			c.w.fail("H3: %s halts sales although nothing is lost: %s", p.name, reason)
 		} else if !l.lacks(p.truth.own) {
-			c.w.some[SawHaltForPeer]++
+			c.w.seen[SawHaltForPeer]++
 		}
 		return
 	}
-	c.w.some[SawHaltForSilence]++
+	c.w.seen[SawHaltForSilence]++
 	e := c.epochs[conn]
 	silent := slices.ContainsFunc(c.w.procs, func(q *process) bool { return !reaches(p, q, e.began) })
-	if !c.w.plan.asynchronous || !e.newTimeline || !silent && c.w.some[SawFalseGossip] == 0 {
+	if !c.w.plan.asynchronous || !e.newTimeline || !silent && c.w.seen[SawFalseGossip] == 0 {
 		c.w.fail("H3: %s halts sales without a silent witness of an asynchronous failover: %s", p.name, reason)
 	}
 }
@@ -323,7 +323,7 @@ func (c *lossChecker) halted(p *process, conn *conn, reason string, forSilence b
 // waits only for processes with a live session, and cannot distinguish two processes of one node.
 func (c *lossChecker) recovering() {
 	l := c.w.ledger
-	c.w.some[SawRecovery]++
+	c.w.seen[SawRecovery]++
 	c.w.check.lease = false // the recovery ends sessions early
 	for _, p := range c.w.alive() {
 		if !l.hasLiveSession(p) || slices.ContainsFunc(c.w.procs, func(q *process) bool {
@@ -333,7 +333,7 @@ func (c *lossChecker) recovering() {
 		}
 		sales := slices.Clone(p.truth.discarded)
 		for sale := range maps.Values(p.truth.memory) {
-			if p.on[sale.tenure.Part] == sale.tenure.Epoch {
+			if p.served[sale.tenure.Part] == sale.tenure.Epoch {
 				sales = append(sales, sale.movement)
 			}
 		}
@@ -342,7 +342,7 @@ func (c *lossChecker) recovering() {
 			if l.journal[m] {
 				continue
 			}
-			c.w.some[SawLostSale]++
+			c.w.seen[SawLostSale]++
 			if !slices.Contains(l.evidence, m.evidenceKey) {
 				missing++
 			}
@@ -350,7 +350,7 @@ func (c *lossChecker) recovering() {
 				c.protected = append(c.protected, m.evidenceKey)
 			}
 			if seat := l.seat(m.seatKey); seat != nil && seat.State == stock.Held {
-				c.w.some[SawLostSaleOfLiveHold]++
+				c.w.seen[SawLostSaleOfLiveHold]++
 			}
 		}
 		if missing > 0 {
@@ -368,7 +368,7 @@ func (l *Ledger) hasLiveSession(p *process) bool {
 	return false
 }
 
-// unresolved describes what keeps sales from resuming after the faults, or returns "" (H5).
+// unresolved describes why sales have not resumed after the faults, or returns "" (H5).
 func (c *lossChecker) unresolved() string {
 	l := c.w.ledger
 	if l.halted {

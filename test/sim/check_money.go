@@ -7,7 +7,8 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// refunded notes that money for seats of an order goes back, or of all that it has: from here they may be sold again.
+// refunded records a refund of the given seats of an order, or of all its seats if none are given. They may now be
+// resold.
 func (c *checker) refunded(id uuid.UUID, seats []stock.SeatID) {
 	c.ended[id] = true
 	if len(seats) == 0 {
@@ -16,34 +17,35 @@ func (c *checker) refunded(id uuid.UUID, seats []stock.SeatID) {
 		}
 	}
 	for _, seat := range seats {
-		c.back[orderSeat{id, seat}] = true
+		c.refundedSeats[orderSeat{id, seat}] = true
 	}
 }
 
-// unsold notes that an order that was paid has ended: its capture was refused.
-func (c *checker) unsold(id uuid.UUID) { c.refunded(id, nil) }
+// captureFailed records that a paid order was cancelled because its capture was declined.
+func (c *checker) captureFailed(id uuid.UUID) { c.refunded(id, nil) }
 
-// stillPaid checks that what was told paid stays so, until a refund.
+// stillPaid checks that an order reported as paid is still paid, unless it was refunded (I2).
 func (c *checker) stillPaid(id uuid.UUID) {
 	o := c.w.ledger.orders[id]
 	if !c.w.loss.diverged && !c.ended[id] && o.State != steps.Paid && o.State != steps.Issued {
-		c.failUnlessLost("I2: order %.8v was told paid and is %v", id, o.State)
+		c.failUnlessLost("I2: order %.8v was reported as paid but is %v", id, o.State)
 	}
 }
 
-// latePaid checks the commit point of a sale that was paid late.
-func (c *checker) latePaid(id uuid.UUID, truth pinTruth) {
-	c.w.some[SawPaid]++
+// latePaid checks that an order completed by a late payment has its seats pinned (I6) and that its event is not
+// cancelled (M3).
+func (c *checker) latePaid(id uuid.UUID, truth pinState) {
+	c.w.seen[SawPaid]++
 	if !truth.pinned || !truth.waits {
 		c.w.fail("I6: order %.8v, which was paid late, is paid while its seats are not pinned to the attempt", id)
 	}
-	if c.w.ledger.shows[c.w.ledger.orders[id].Event].cancelled {
+	if c.w.ledger.events[c.w.ledger.orders[id].Event].cancelled {
 		c.w.fail("M3: order %.8v is paid although its event is cancelled", id)
 	}
 }
 
-// captures checks that money is taken for seats that are sold.
-func (c *checker) captures(id uuid.UUID) {
+// checkCapture checks that a payment is captured only after the order's seats are sold (M1).
+func (c *checker) checkCapture(id uuid.UUID) {
 	if c.w.loss.diverged {
 		return
 	}
@@ -52,7 +54,7 @@ func (c *checker) captures(id uuid.UUID) {
 	for _, line := range o.Lines {
 		seat := l.segments[segmentKey{o.Event, line.Seat.Segment()}].seats[line.Seat.Index()]
 		if o.State == steps.Paid && (seat == nil || seat.sold == nil || seat.sold.order != id) {
-			c.w.fail("M1: the money of order %.8v is taken before seat %d is sold", id, line.Seat)
+			c.w.fail("M1: the payment of order %.8v is captured before seat %d is sold", id, line.Seat)
 		}
 	}
 }
@@ -65,13 +67,13 @@ func (c *checker) paymentClosed(p *steps.Payment) {
 	}
 }
 
-// looks is whether an order was paid late and looks for seats: those of a hold that has ended are not its any more.
-func (c *checker) looks(o *Order) bool {
-	r := c.w.ledger.late(o.ID, o.Attempt)
+// seeksSeats reports whether an order was paid late and needs new seats because its hold has ended.
+func (c *checker) seeksSeats(o *Order) bool {
+	r := c.w.ledger.latePayment(o.ID, o.Attempt)
 	return r != nil && r.Open() && c.w.ledger.holds[o.Hold].state != holdHeld
 }
 
-// adopted checks that an order that has taken a hold over has a seat of it for each line.
+// adopted checks that the hold adopted by an order contains the seat of each order line (M2).
 func (c *checker) adopted(id uuid.UUID, code int32) {
 	if code > adoptedBefore {
 		return
@@ -81,31 +83,31 @@ func (c *checker) adopted(id uuid.UUID, code int32) {
 	for _, line := range o.Lines {
 		if seat := l.segments[segmentKey{o.Event, line.Seat.Segment()}].seats[line.Seat.Index()]; code == adopted &&
 			(seat == nil || seat.Hold != o.Hold) {
-			c.w.fail("M2: order %.8v has taken hold %.8v over, and seat %d is not its", id, o.Hold, line.Seat)
+			c.w.fail("M2: order %.8v adopted hold %.8v, which does not contain seat %d", id, o.Hold, line.Seat)
 		}
 	}
 	if pr := c.promises[o.Hold]; pr != nil {
-		pr.over = true
+		pr.waived = true
 	}
 }
 
-// sentBack checks, when a refund was sent, that an order is through with its refunds only when the provider has sent
-// all of them.
-func (c *checker) sentBack(id uuid.UUID) {
+// checkRefundsSent checks that an order leaves the refunding state only after the provider has sent all of its refunds
+// (M1).
+func (c *checker) checkRefundsSent(id uuid.UUID) {
 	l := c.w.ledger
 	if l.orders[id].State == steps.Refunding {
 		return
 	}
 	for _, r := range l.refunds {
 		if pay := l.payments[r.Payment]; r.Order == id && r.Lines && !r.Sent &&
-			c.w.provider.payments[pay.ProviderRef].back[r.ID] == 0 {
-			c.w.fail("M1: order %.8v is %v, and %d of it was never sent back", id, l.orders[id].State, r.Amount)
+			c.w.provider.payments[pay.ProviderRef].refunds[r.ID] == 0 {
+			c.w.fail("M1: order %.8v is %v, but its refund of %d was never sent", id, l.orders[id].State, r.Amount)
 		}
 	}
 }
 
-// called checks that no call gives the money of an order back that looks for seats with it.
-func (c *checker) called(jobs []Job) {
+// checkJobs checks that no outbox job voids a late payment while its order is still looking for seats (M2).
+func (c *checker) checkJobs(jobs []Job) {
 	for _, job := range jobs {
 		if r := c.w.ledger.lates[job.Payment]; job.Topic == steps.TopicVoid && r != nil && r.Open() {
 			c.w.fail("M2: order %.8v looks for seats, and its payment is to be voided", r.Order)
@@ -113,26 +115,26 @@ func (c *checker) called(jobs []Job) {
 	}
 }
 
-// massRefunded checks that a mass refund that has finished has left nothing open: an order that was opened since cannot
-// be paid any more.
+// massRefunded checks that a finished mass refund has left no order paid or in progress (M3). Pending orders are
+// allowed, because they can no longer be paid.
 func (c *checker) massRefunded(event stock.EventID) {
 	l := c.w.ledger
-	if !l.shows[event].returned {
+	if !l.events[event].returned {
 		return
 	}
 	for _, id := range l.sortedOrders(func(o *Order) bool { return o.Event == event }) {
 		if o := l.orders[id]; o.State != steps.PendingPayment && o.State != steps.Expired && o.State != steps.Cancelled &&
 			o.State != steps.Refunded {
-			c.w.fail("M3: everybody has their money back, it is said, and order %.8v is %v", id, o.State)
+			c.w.fail("M3: the mass refund has finished, but order %.8v is %v", id, o.State)
 		}
 	}
 }
 
-// moneyUnder is what of the money has not reached its end.
-func (c *checker) moneyUnder() string {
+// pendingPayments describes an unfinished payment or refund, or returns "" if there is none.
+func (c *checker) pendingPayments() string {
 	l := c.w.ledger
 	for _, event := range l.MassRefundsOpen() {
-		return "the mass refund of event " + string(rune('0'+event)) + " is under way"
+		return "the mass refund of event " + string(rune('0'+event)) + " is in progress"
 	}
 	if ids := l.LateOpen(c.w.clock() / 1000); len(ids) > 0 {
 		return "order " + ids[0].String()[:8] + " was paid late"
@@ -142,27 +144,27 @@ func (c *checker) moneyUnder() string {
 			return "payment " + ref[:8] + " is authorized"
 		}
 	}
-	for id, due := range c.owed() {
+	for id, due := range c.overpayments() {
 		if due > 0 {
-			return "the provider has more of order " + id.String()[:8] + " than its seats cost"
+			return "the provider has collected more for order " + id.String()[:8] + " than its seats cost"
 		}
 	}
 	for _, job := range l.outbox {
 		if !job.Done && (job.Topic == steps.TopicUnsell || job.Topic == steps.TopicRefund) {
-			return "the call " + job.Dedup[:16] + " is under way"
+			return "outbox job " + job.Dedup[:16] + " is in progress"
 		}
 	}
 	return ""
 }
 
-// owed is what the provider has of each order beyond what the seats cost that the order still has: below none when it
-// has less.
-func (c *checker) owed() map[uuid.UUID]int64 {
+// overpayments returns, for each order, the provider's balance minus the price of the order's unrefunded tickets. A
+// negative value is an underpayment.
+func (c *checker) overpayments() map[uuid.UUID]int64 {
 	l := c.w.ledger
 	due := map[uuid.UUID]int64{}
 	for _, ref := range c.w.provider.order {
 		if p := c.w.provider.payments[ref]; l.byRef[ref] != noID {
-			due[p.OrderID] += p.kept()
+			due[p.OrderID] += p.balance()
 		}
 	}
 	for id, o := range l.orders {
@@ -175,24 +177,24 @@ func (c *checker) owed() map[uuid.UUID]int64 {
 	return due
 }
 
-// goods checks at the end that who has paid has their seats, and that whoever has seats has paid: to the last unit
-// (M1).
-func (c *checker) goods() {
+// checkPaymentsMatchSeats checks, at the end of a run, that each order has paid exactly the price of the seats sold to
+// it (M1).
+func (c *checker) checkPaymentsMatchSeats() {
 	l := c.w.ledger
-	due := c.owed()
+	due := c.overpayments()
 	for _, id := range l.sortedOrders(func(*Order) bool { return true }) {
 		o := l.orders[id]
 		if due[id] != 0 {
-			c.w.fail("M1: order %.8v is %v, and the provider has %d too much of it", id, o.State, due[id])
+			c.w.fail("M1: order %.8v is %v and is overpaid by %d", id, o.State, due[id])
 		}
-		if o.State == steps.Issued && l.shows[o.Event].cancelled {
+		if o.State == steps.Issued && l.events[o.Event].cancelled {
 			c.w.fail("M3: order %.8v is issued, and its event is cancelled", id)
 		}
 		for i, line := range o.Lines {
 			seat := l.segments[segmentKey{o.Event, line.Seat.Segment()}].seats[line.Seat.Index()]
 			its := seat != nil && seat.sold != nil && seat.sold.order == id
 			if has := o.State == steps.Issued && !o.ended(i); its != has {
-				c.w.fail("I6: order %.8v is %v, and that seat %d is sold to it is %v", id, o.State, line.Seat, its)
+				c.w.fail("I6: order %.8v is %v, but seat %d has sold=%v for it", id, o.State, line.Seat, its)
 			}
 		}
 	}

@@ -14,22 +14,23 @@ type stepKey struct {
 	segment stock.SegmentNo
 }
 
-// inReach checks that a hold takes from the allocations that it has asked for (A1).
-func (c *checker) inReach(op *stock.Op) {
+// checkRequestedAllocations checks that a hold takes seats only from the allocations that it requested (A1).
+func (c *checker) checkRequestedAllocations(op *stock.Op) {
 	s := c.w.ledger.segments[segmentKey{op.Event, op.Segment}]
 	for _, m := range op.Moves {
 		a := s.seats[m.Seat.Index()].Allocation
-		if !a.In(c.reach[op.Hold]) {
-			c.w.fail("A1: hold %.8v reaches %b and gets seat %d of allocation %d", op.Hold, c.reach[op.Hold], m.Seat, a)
+		if !a.In(c.requestedMasks[op.Hold]) {
+			c.w.fail("A1: hold %.8v requested allocations %b but got seat %d of allocation %d",
+				op.Hold, c.requestedMasks[op.Hold], m.Seat, a)
 		}
 		if a != stock.Public {
-			c.w.some[SawAllocatedHeld]++
+			c.w.seen[SawAllocatedHeld]++
 		}
 	}
 }
 
-// lotsOf counts the allocations of a segment by its rows.
-func lotsOf(s *segmentRow) (lots [allocations]stock.Counts) {
+// allocationCounts computes the counts of each allocation from a segment's rows.
+func allocationCounts(s *segmentRow) (lots [allocations]stock.Counts) {
 	if s.area {
 		lots[stock.Public].Capacity = s.capacity
 	}
@@ -48,19 +49,19 @@ func lotsOf(s *segmentRow) (lots [allocations]stock.Counts) {
 	return lots
 }
 
-// allotted checks that no allocation has given more than it has (A1).
-func (c *checker) allotted(s *segmentRow) {
-	for a, lot := range lotsOf(s) {
+// checkAllocations checks that no allocation of a segment is oversold (A1).
+func (c *checker) checkAllocations(s *segmentRow) {
+	for a, lot := range allocationCounts(s) {
 		if lot.Free < 0 {
 			c.w.fail("A1: allocation %d of segment %d has %+v", a, s.ref.Segment, lot)
 		}
 	}
 }
 
-// sameLots checks that an owner reports the allocations that the ledger has (A1).
-func (c *checker) sameLots(p *process, s *segmentRow) {
+// checkOwnerAllocations checks that an owner's allocation counts match the ledger (A1).
+func (c *checker) checkOwnerAllocations(p *process, s *segmentRow) {
 	state, _ := p.core.Segment(s.ref.Event, s.ref.Segment)
-	for a, want := range lotsOf(s) {
+	for a, want := range allocationCounts(s) {
 		got := state.CountsIn(stock.Allocation(a).Mask())
 		if got.Apart, got.Named = 0, false; got != want {
 			c.w.fail("A1: allocation %d of segment %d has %+v at %s, %+v in the ledger", a, s.ref.Segment, got, p.name, want)
@@ -68,33 +69,33 @@ func (c *checker) sameLots(p *process, s *segmentRow) {
 	}
 }
 
-// step checks that a segment takes its step once, and moves nothing that it was not asked for (A2).
-func (c *checker) step(op *stock.Op) {
+// checkMoveStep checks that a segment applies a move step at most once, and moves only the requested stock (A2).
+func (c *checker) checkMoveStep(op *stock.Op) {
 	key, m := stepKey{op.Hold, op.Segment}, c.w.ledger.moveOf(op.Hold)
 	if c.steps[key] {
-		c.w.fail("A2: segment %d takes its step of move %v twice", op.Segment, op.Hold)
+		c.w.fail("A2: segment %d applies its step of move %v twice", op.Segment, op.Hold)
 	}
 	c.steps[key] = true
 	asked := m.Steps[slices.IndexFunc(m.Steps, func(s owner.MoveStep) bool { return s.Segment == op.Segment })]
 	for _, seat := range op.Moves {
 		if !asked.Selects(seat.Seat.Index()) || !seat.Allocation.In(asked.From) {
-			c.w.fail("A2: move %v takes seat %d of allocation %d unasked", op.Hold, seat.Seat, seat.Allocation)
+			c.w.fail("A2: move %v takes seat %d of allocation %d, which it did not select", op.Hold, seat.Seat, seat.Allocation)
 		}
 	}
 	switch added := c.w.ledger.segments[segmentKey{op.Event, op.Segment}].added; {
 	case op.Quantity == 0:
 	case asked.Resize && added != asked.Added:
-		c.w.fail("A2: an area was to have %+d places, and has %+d", asked.Added, added)
+		c.w.fail("A2: an area was to be resized by %+d units, but was resized by %+d", asked.Added, added)
 	case asked.Resize:
-		c.w.some[SawResized]++
+		c.w.seen[SawResized]++
 	case op.Area:
-		c.w.some[SawPlacesMoved]++
+		c.w.seen[SawPlacesMoved]++
 	default:
-		c.w.some[SawSeatsMoved]++
+		c.w.seen[SawSeatsMoved]++
 	}
 }
 
-// moveEnded checks that no move ends half done (A2).
+// moveEnded checks that a finished move has applied all its steps or reached its quantity (A2).
 func (c *checker) moveEnded(m *moveRow) {
 	if len(m.moved) < len(m.Steps) && (m.Quantity == 0 || m.sum() < m.Quantity) {
 		c.w.fail("A2: move %v ends with %d of %d steps", m.ID, len(m.moved), len(m.Steps))

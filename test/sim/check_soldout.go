@@ -12,7 +12,7 @@ import (
 func (c *checker) soldOutMasks(primary segmentKey) (masks uint64) {
 	var unsold [allocations]int32
 	for _, s := range c.w.ledger.areaOf(primary.event, primary.no) {
-		for a, lot := range lotsOf(s) {
+		for a, lot := range allocationCounts(s) {
 			unsold[a] += lot.Capacity - lot.Sold
 		}
 		unsold[stock.Public] += s.opened + s.added - s.capacity // the sum is the capacity in transit
@@ -31,18 +31,18 @@ func (c *checker) soldOutMasks(primary segmentKey) (masks uint64) {
 	return masks
 }
 
-// recordSoldOut notes under which allocation masks s, or its area, is sold out after a commit.
+// recordSoldOut records the allocation masks under which s, or its area, is sold out after a commit.
 func (c *checker) recordSoldOut(s *segmentRow) {
 	primary := segmentKey{s.ref.Event, s.home}
 	c.wasSoldOut[primary] |= c.soldOutMasks(primary)
 }
 
 // soldOutReported checks a "sold out" result of placement against each segment that could serve the request. The result
-// may rest on cached responses and published counts, so a segment may have had a return since it sold out (S1), except
-// during probeSoldOut (S2).
+// may come from caches, so the segment need only have been sold out at some point (S1). During probeSoldOut it must be
+// sold out now (S2).
 func (c *checker) soldOutReported(cmd *stock.Command) {
 	if cmd.Segment == 0 {
-		c.w.some[SawEventSoldOut]++
+		c.w.seen[SawEventSoldOut]++
 	}
 	mask := max(cmd.Ask.Allocations, stock.Public.Mask())
 	for _, ref := range c.w.catalog {
@@ -56,7 +56,7 @@ func (c *checker) soldOutReported(cmd *stock.Command) {
 			c.w.fail("S2: sold out is still reported although segment %d of event %d has unsold stock in allocations %b",
 				s.home, ref.Event, mask)
 		case c.wasSoldOut[primary]>>mask&1 != 0:
-			c.w.some[SawStaleSoldOut]++
+			c.w.seen[SawStaleSoldOut]++
 		case c.w.plan.moves && s.area: // its total combines counts and a capacity from different moments
 		default:
 			c.failUnlessLost("S1: sold out is reported although segment %d of event %d never sold out in allocations %b",
@@ -73,8 +73,8 @@ func (w *World) probeSoldOut() {
 	c := &client{w: w, no: len(w.clients)}
 	probe := func(p *process, event stock.EventID, no stock.SegmentNo) {
 		cmd := stock.Command{Kind: stock.KindHold, Event: event, Segment: no, Request: c.request(), TTL: holdTTL,
-			MaxTTL: holdMaxTTL, Ask: stock.Ask{Quantity: 1, Categories: allCategories, Allocations: w.reach()}}
-		p.deliver(func() { p.serve(cmd, func(told) {}) })
+			MaxTTL: holdMaxTTL, Ask: stock.Ask{Quantity: 1, Categories: allCategories, Allocations: w.randomAllocations()}}
+		p.deliver(func() { p.serve(cmd, func(response) {}) })
 	}
 	for _, p := range w.alive() {
 		probe(p, 1, 0)

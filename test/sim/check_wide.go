@@ -9,38 +9,38 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// What has to be true of holds over several segments: all or none.
+// This file checks that multi-segment holds are atomic.
 
 func (c *checker) wideBegun(hold *stock.WideHold, code int32) {
 	switch {
 	case code > 1:
-		c.w.some[SawWideAgain]++
+		c.w.seen[SawWideAgain]++
 	case code == 1:
-		c.w.some[SawWideBegun]++
+		c.w.seen[SawWideBegun]++
 	case code == 0:
-		c.w.some[SawWideBusy]++
+		c.w.seen[SawWideBusy]++
 	case code <= -int32(stock.OutcomeLimitBusy):
-		c.w.some[SawWideLimit]++
+		c.w.seen[SawWideLimit]++
 		if dimension, _ := stock.Outcome(-code).Limit(); dimension == stock.DimensionDocument {
-			c.w.some[SawWideDocument]++
+			c.w.seen[SawWideDocument]++
 		}
 	}
-	c.toldAgain(hold, stock.Outcome(-code))
+	c.checkLimitReplay(hold, stock.Outcome(-code))
 	if c.w.tracing() {
-		c.w.say("ledger", "wide hold %.8v is begun: %d", hold.ID, code)
+		c.w.tracef("ledger", "wide hold %.8v is begun: %d", hold.ID, code)
 	}
 	for _, q := range hold.Quotas {
 		key := quotaKey{hold.Event, q.Dimension, q.Key}
 		if code > 0 && !slices.Contains(c.counted[key], hold.ID) {
 			c.counted[key] = append(c.counted[key], hold.ID)
 		}
-		c.limited(key, q.Limit)
+		c.checkQuota(key, q.Limit)
 	}
 }
 
-// toldAgain checks that a repetition of a request that is over a limit finds which one, and what the buyer had.
-func (c *checker) toldAgain(hold *stock.WideHold, outcome stock.Outcome) {
-	f := c.fateOf(hold.Request)
+// checkLimitReplay checks that retrying a request that exceeded a limit returns the same limit and usage (I9).
+func (c *checker) checkLimitReplay(hold *stock.WideHold, outcome stock.Outcome) {
+	f := c.outcomeOf(hold.Request)
 	if dimension, _ := outcome.Limit(); dimension != 0 {
 		f.limit = outcome
 	}
@@ -48,43 +48,43 @@ func (c *checker) toldAgain(hold *stock.WideHold, outcome stock.Outcome) {
 		return
 	}
 	if _, found, _ := c.w.ledger.Replayed(hold.Request.Scope, hold.Request.Key); found != f.limit {
-		c.failUnlessLost("I9: wide hold %.8v was refused with %d, its repetition finds %d", hold.ID, f.limit, found)
+		c.failUnlessLost("I9: wide hold %.8v was rejected with %d, but its retry returns %d", hold.ID, f.limit, found)
 	}
 }
 
-// wideRow checks the counters after any change of a row.
+// wideRow checks the purchase limit counters of a multi-segment hold after its row has changed.
 func (c *checker) wideRow(id uuid.UUID) {
 	h := c.w.ledger.holds[id]
 	if h == nil {
 		return
 	}
 	if c.w.tracing() {
-		c.w.say("ledger", "wide hold %.8v: state %d, try %d", id, h.state, h.try)
+		c.w.tracef("ledger", "wide hold %.8v: state %d, try %d", id, h.state, h.try)
 	}
-	c.w.mix(uint64(id[3]), uint64(h.state), uint64(h.try))
+	c.w.hashValues(uint64(id[3]), uint64(h.state), uint64(h.try))
 	for _, q := range h.Quotas {
-		c.limited(quotaKey{h.segment.event, q.Dimension, q.Key}, q.Limit)
+		c.checkQuota(quotaKey{h.segment.event, q.Dimension, q.Key}, q.Limit)
 	}
 }
 
-// wideCommitted checks the commit point: each seat that was asked for is held for the hold, under this try, and
-// promised to nobody else.
+// wideCommitted checks the commit of a multi-segment hold: it happens once per request, and the hold has all its seats.
 func (c *checker) wideCommitted(hold *stock.WideHold, code int32) {
 	c.wideRow(hold.ID)
 	if code != wideDone {
 		return
 	}
-	c.w.some[SawWideHeld]++
-	if f := c.fateOf(hold.Request); f.effects > 0 {
-		c.failUnlessLost("I9: a request had an effect twice: wide hold %.8v", hold.ID)
+	c.w.seen[SawWideHeld]++
+	if f := c.outcomeOf(hold.Request); f.effects > 0 {
+		c.failUnlessLost("I9: a request was applied twice: wide hold %.8v", hold.ID)
 	} else {
 		f.effects++
 	}
-	c.whole(hold.ID)
+	c.checkAllSeatsHeld(hold.ID)
 }
 
-// whole checks that a held hold has all of its seats.
-func (c *checker) whole(id uuid.UUID) {
+// checkAllSeatsHeld checks that a committed multi-segment hold has all its seats under its current try, and that none
+// is promised to another hold.
+func (c *checker) checkAllSeatsHeld(id uuid.UUID) {
 	h := c.w.ledger.holds[id]
 	n := map[stock.SegmentNo]int32{}
 	total := int32(0)
@@ -109,12 +109,12 @@ func (c *checker) whole(id uuid.UUID) {
 		c.w.fail("all or none: wide hold %.8v is held and has %d of %d seats, in %d of %d segments", id, total,
 			h.Quantity, len(n), len(h.legs))
 	}
-	c.named(h)
+	c.checkDocumentSeats(h)
 }
 
-// named checks that each document of a held hold stands for a seat that the leg has for which it was sent, and no two
-// for one.
-func (c *checker) named(h *holdRow) {
+// checkDocumentSeats checks that each identity document of a committed hold is assigned to a distinct seat of the leg
+// that it was sent with (I7).
+func (c *checker) checkDocumentSeats(h *holdRow) {
 	stand := map[stock.SeatID]bool{}
 	for _, leg := range c.w.wides[h.ID].Legs {
 		var sent, got []uuid.UUID
@@ -128,7 +128,8 @@ func (c *checker) named(h *holdRow) {
 				got = append(got, q.Key)
 				seat := c.w.ledger.segments[segmentKey{leg.Event, leg.Segment}].seats[q.Seat.Index()]
 				if stand[q.Seat] || seat == nil || seat.Hold != h.ID {
-					c.w.fail("I7: a document of wide hold %.8v stands for seat %d, which is not its, or another's", h.ID, q.Seat)
+					c.w.fail("I7: a document of wide hold %.8v is assigned to seat %d, which is not held or has another document",
+						h.ID, q.Seat)
 				}
 				stand[q.Seat] = true
 			}
@@ -136,30 +137,30 @@ func (c *checker) named(h *holdRow) {
 		slices.SortFunc(sent, byID)
 		slices.SortFunc(got, byID)
 		if !slices.Equal(sent, got) {
-			c.w.fail("I7: wide hold %.8v has %d documents for segment %d, and %d of them stand for its seats", h.ID,
+			c.w.fail("I7: wide hold %.8v has %d documents for segment %d, but %d are assigned to its seats", h.ID,
 				len(sent), leg.Segment, len(got))
 		}
 	}
 	if len(stand) > 0 {
-		c.w.some[SawWideNamed]++
+		c.w.seen[SawWideNamed]++
 	}
 }
 
-// wideOrdered checks that no order stands beside a hold that has ended.
+// wideOrdered checks that an order is opened only on a live, complete multi-segment hold.
 func (c *checker) wideOrdered(id uuid.UUID, code int32) {
 	if code != wideDone {
 		return
 	}
-	c.w.some[SawWideOrdered]++
+	c.w.seen[SawWideOrdered]++
 	h := c.w.ledger.holds[id]
 	if h.state != holdHeld || h.Deadline*1000 <= c.w.clock() {
 		c.w.fail("an order is opened on wide hold %.8v, which has ended (state %d)", id, h.state)
 		return
 	}
-	c.whole(id)
+	c.checkAllSeatsHeld(id)
 }
 
-// wideFollowed checks what the owner of a leg has ended.
+// wideFollowed checks a multi-segment hold that the owner of a leg may have dropped or expired.
 func (c *checker) wideFollowed(before, after stock.WideRow) {
 	if before == after {
 		return
@@ -167,51 +168,54 @@ func (c *checker) wideFollowed(before, after stock.WideRow) {
 	c.wideRow(after.Hold)
 	switch after.State {
 	case stock.HoldDropped:
-		c.w.some[SawWideLeft]++
+		c.w.seen[SawWideLeft]++
 	case stock.HoldEnded:
-		c.w.some[SawWideExpired]++
+		c.w.seen[SawWideExpired]++
 		if pr := c.promises[after.Hold]; c.strict && pr.valid(c.w.now+c.w.clockError()) {
-			c.failUnlessLost("I3: wide hold %.8v expired %v before the time that its client was told", after.Hold,
+			c.failUnlessLost("I3: wide hold %.8v expired %v before the deadline reported to its client", after.Hold,
 				pr.until-c.w.now)
 		}
 	default:
 	}
 }
 
-// leg checks a leg that was taken, and one that was freed.
-func (c *checker) leg(op *stock.Op) {
+// checkLeg checks that a leg is taken only for the hold's current try, and is not freed while the hold or its order
+// needs it.
+func (c *checker) checkLeg(op *stock.Op) {
 	h := c.w.ledger.holds[op.Hold]
 	if op.Kind == stock.KindLeg {
 		if h.state != holdTrying || h.try != op.Generation {
 			c.w.fail("all or none: a leg is taken for try %d of wide hold %.8v, which has state %d and try %d",
 				op.Generation, op.Hold, h.state, h.try)
 		}
-		c.untold(op)
+		c.checkSeatsUnpromised(op)
 		return
 	}
 	if h.state == holdHeld && h.try == op.Generation {
 		c.w.fail("all or none: wide hold %.8v is held and loses a leg", op.Hold)
 	}
-	if o := c.w.ledger.orders[h.Order]; o != nil && (o.State == steps.Paying && !c.looks(o) || o.State == steps.Paid ||
+	if o := c.w.ledger.orders[h.Order]; o != nil && (o.State == steps.Paying && !c.seeksSeats(o) ||
+		o.State == steps.Paid ||
 		o.State == steps.Issued || o.State == steps.Stuck) {
-		c.w.fail("I6: seats are taken from an order that counts on them: %+v", o)
+		c.w.fail("I6: seats are freed while their order still needs them: %+v", o)
 	}
 }
 
-// untied says which seats are kept for a hold over several segments that does not keep them.
-func (c *checker) untied() string {
+// pendingWideHolds describes a multi-segment hold that is still live or still has seats, or returns "" if there is
+// none.
+func (c *checker) pendingWideHolds() string {
 	for _, s := range c.w.ledger.sortedSegments() {
 		for _, seat := range s.seats {
 			h := c.w.ledger.holds[seat.Hold]
 			if h == nil || !h.wide() || seat.State != stock.Held && seat.State != stock.Paying {
 				continue
 			}
-			return "a leg of wide hold " + seat.Hold.String()[:8] + " is kept"
+			return "a leg of wide hold " + seat.Hold.String()[:8] + " is still held"
 		}
 	}
 	for _, h := range c.w.ledger.holds {
 		if h.wide() && (h.state == holdTrying || h.state == holdHeld) {
-			return "a wide hold lives"
+			return "a wide hold is still live"
 		}
 	}
 	return ""

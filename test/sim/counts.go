@@ -1,12 +1,12 @@
 package sim
 
-// Sight is something that has to happen now and then: a fault that was really hit, or a path that was really taken. A
-// run of many seeds in which one of them never happened proves less than it says, and fails.
-type Sight int
+// Scenario is a fault or code path whose coverage is counted. A run of at least EnoughSeeds seeds fails if any scenario
+// never occurred.
+type Scenario int
 
-// The sights.
+// The scenarios. scenarioNames describes each of them.
 const (
-	SawKill Sight = iota
+	SawKill Scenario = iota
 	SawPause
 	SawDatabaseCut
 	SawPeerCut
@@ -151,10 +151,10 @@ const (
 	SawRecordReplayed
 	SawEventSoldOut
 	SawStaleSoldOut
-	sights
+	numScenarios
 )
 
-var sightNames = [sights]string{
+var scenarioNames = [numScenarios]string{
 	"kill", "pause longer than the lease", "message lost: cut from the database",
 	"message lost: cut from the peers", "database restarted",
 	"database away", "database clock set", "machine with a wrong clock", "false gossip", "two processes with one node id",
@@ -204,10 +204,10 @@ var sightNames = [sights]string{
 	"sold out reported after a return",
 }
 
-func (s Sight) String() string { return sightNames[s] }
+func (s Scenario) String() string { return scenarioNames[s] }
 
-// Counts are how often each sight was seen.
-type Counts [sights]int
+// Counts holds the number of occurrences of each scenario.
+type Counts [numScenarios]int
 
 func (c *Counts) add(o *Counts) {
 	for i := range c {
@@ -215,15 +215,15 @@ func (c *Counts) add(o *Counts) {
 	}
 }
 
-// Never are the sights that were not seen.
-func (c *Counts) Never() (never []Sight) {
+// Unseen returns the scenarios that never occurred.
+func (c *Counts) Unseen() (never []Scenario) {
 	for i, n := range c {
 		if n == 0 {
-			never = append(never, Sight(i))
+			never = append(never, Scenario(i))
 		}
 	}
 	return never
 }
 
-// EnoughSeeds is from how many seeds on each sight has to be seen.
+// EnoughSeeds is the smallest number of seeds that must cover every scenario.
 const EnoughSeeds = 4000

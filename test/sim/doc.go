@@ -1,39 +1,36 @@
-// Package sim is a seeded, single-threaded simulator of the cluster. It drives stockd/owner, stockd/stock,
-// stockd/order/steps, internal/placement and internal/witness as they are; only the clocks, the network, the ledger,
-// the payment provider and chance are simulated. The same seed is the same run, to the last message.
+// Package sim is a deterministic, single-threaded simulator of the cluster. It runs stockd/owner, stockd/stock,
+// stockd/order/steps, internal/placement and internal/witness unmodified, and simulates the clocks, the network, the
+// ledger, the payment provider and randomness. A seed reproduces its run exactly.
 //
 //	clients ──► processes, each with an owner.Core and its stock.Segments ──► Ledger
-//	   ▲            │ ▲ gossip, forwards, announcements: late, false, cut          ▲
-//	   └─ checker ◄─┘ └─ faults: kill, pause, cut, restart, clocks, twins …        │ flushes, claims, loads, orders: slow, lost, doubled
+//	   ▲            │ ▲ gossip, forwards, announcements: late, false, cut     ▲
+//	   └─ checker ◄─┘ └─ faults: kill, pause, partition, clock skew …         │ calls: slow, lost, duplicated
 //
-// What each file does: world.go has time and the schedule, process.go and driver.go what stockd/node does for a core,
-// route.go how a command finds its owner, share.go what it does for areas with several segments, wide.go for holds over
-// several. task.go runs the steps of an order, sale.go and orders.go do what they say, tidy.go has the workers that
-// begin them, refund.go what goes back, provider.go the bank, client.go the buyers, fault.go what goes wrong, plan.go
-// what a seed is about, check*.go the invariants, counts.go what has to be seen now and then.
-// placement.go is the backend of package placement.
+// The files are organised as follows:
+//   - world.go, run.go, plan.go: the event loop, the phases of a run, and each seed's configuration
+//   - process.go, driver.go, route.go: the equivalent of stockd/node, which drives a core and routes commands
+//   - share.go, wide.go, placement.go: sharded areas, multi-segment holds, and the backend of package placement
+//   - task.go, sale.go, orders.go, refund.go, sweep.go: order workflows and their background workers
+//   - client.go, provider.go, fault.go: the buyers, the payment provider, and fault injection
+//   - check*.go, counts.go: the invariants and the coverage counters
 //
-// Loss detection follows stockd/node step by step: server.go has the Postgres servers and the epochs of connections,
-// session.go the check, barrier.go the exchange of marks, halt.go the evidence. In every fifth seed, fault_loss.go
-// replaces the ledger with an older copy or starts a second primary, and later runs the recovery. check_loss.go does
-// not read marks: it numbers the commits of each history and tracks which process knows of which.
+// Loss detection follows stockd/node step by step: server.go has the Postgres servers and connection epochs, session.go
+// the check, barrier.go the exchange of marks, halt.go the evidence. In every fifth seed, fault_loss.go replaces the
+// ledger with an older copy or starts a second primary, and later runs the recovery. check_loss.go does not read marks:
+// it numbers the commits of each history and tracks which process has observed which.
 //
-// The simulated ledger (ledger*.go) is one transaction per method, in memory. A test runs random sequences at Postgres
-// and at it and compares each answer and all rows. What Postgres does between two transactions (locks, snapshots, lost
-// connections) is in driver.go and server.go: a flush holds the rows of its partitions from its beginning to its
-// commit, a claim passes over them, a change of an order locks it, a crash of the server forgets both, and the answer
-// to a commit may be lost.
+// The simulated ledger (ledger*.go) is in memory, with one method per transaction. A differential test runs random
+// sequences against it and Postgres, and compares every result and all rows. driver.go and server.go model concurrency
+// and failures: a flush locks its partition rows until it commits, a claim skips locked rows, an order update locks the
+// order, a server crash releases all locks, and the response to a commit may be lost.
 //
-// The invariants are those of invariants.md. They are checked after each commit and each answer that reaches somebody,
-// by reading the rows. When the faults end, every partition has to have an owner and every order, hold and payment to
-// reach its end.
+// The invariants in invariants.md are checked against the ledger's rows after each commit and each delivered response.
+// Once the faults end, every partition must get an owner, and every order, hold and payment must reach a final state.
 //
-// Mutants are wrong on purpose, and each has to be noticed: those of the simulated parts are in mutant.go, those of the
-// product's code in package mutants, which changes the code while it is built.
+// Mutants are deliberate bugs that the simulator must detect. mutant.go lists those in the simulated components;
+// package mutants injects the others into the product's code at build time.
 //
-// What is not simulated: the money journal (what the bank has is compared with what was sold and given back), disputes;
-// rejected refunds; HTTP; the waitlist;
-// the state file, the quarantine of area units, adoption, and a second loss in one run. That
-// concurrent transactions of Postgres are worth the same as some order of them is tested in package ledger, on a real
-// server.
+// Not simulated: accounting postings (the provider's balance is compared with sales and refunds instead), disputes,
+// rejected refunds, HTTP, the waitlist, the state file, the quarantine of area units, adoption, and a second loss in
+// one run. Package ledger tests on a real server that concurrent transactions are equivalent to a serial order.
 package sim

@@ -8,50 +8,50 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// flush sends one batch on its lane and reports the outcome to the core. When time runs out the connection is closed
-// and the statement is not cancelled: the batch may still commit, and is resent.
+// flush sends a batch and reports the outcome to the core. A timeout closes the connection without cancelling the
+// statement, so the batch may still commit and the core resends it.
 func (p *process) flush(e owner.SendFlush) {
 	w := p.w
-	w.check.sent(p, e)
+	w.check.checkBatchUnchanged(p, e)
 	var sentIn *conn
 	var results FlushResult
-	p.sendConfirmed(flushGiveUp, func(c *call) {
+	p.sendConfirmed(flushTimeout, func(c *call) {
 		sentIn = c.conn
 		c.flush(e, &results)
 	}, func(ok bool) {
 		if !ok {
-			w.some[SawUnknown]++
-			p.give(owner.FlushUnknown{Lane: e.Lane, Batch: e.Batch.ID})
+			w.seen[SawUnknown]++
+			p.step(owner.FlushUnknown{Lane: e.Lane, Batch: e.Batch.ID})
 			return
 		}
 		if i := slices.IndexFunc(results.Works, func(r owner.WorkResult) bool { return !r.Fenced }); i >= 0 &&
-			w.wrong != FlushNotMarked {
+			w.mutant != FlushNotMarked {
 			p.tracker.RecordFlush(e.Lane, markOf(e.Batch, &e.Batch.Works[i]))
 		}
 		w.loss.flushAcknowledged(p, sentIn, e.Batch, results)
-		w.check.sentAway(p, e.Batch, results.Works)
-		p.give(owner.Flushed{Lane: e.Lane, Batch: e.Batch.ID, Results: results.Works})
+		w.check.recordBusyHolds(p, e.Batch, results.Works)
+		p.step(owner.Flushed{Lane: e.Lane, Batch: e.Batch.ID, Results: results.Works})
 	})
 }
 
-// flush is a flush in the database. It waits for the rows of its partitions, locks them, and commits a while later.
+// flush executes a batch on the server. It waits for the partition rows, locks them, and commits after a delay.
 func (c *call) flush(e owner.SendFlush, results *FlushResult) {
 	w, l := c.w, c.conn.server.ledger
 	if c.conn.server.stopped {
-		c.breakOff()
+		c.closeConnection()
 		return
 	}
 	for i := range e.Batch.Works {
-		if l.flushing[e.Batch.Works[i].Part] > 0 && l.wrong != FenceWithoutLock {
-			w.some[SawFlushWaits]++
+		if l.flushing[e.Batch.Works[i].Part] > 0 && l.mutant != FenceWithoutLock {
+			w.seen[SawFlushWaits]++
 			w.after(time.Millisecond, func() { c.flush(e, results) })
 			return
 		}
 	}
-	early := l.Fits(e.Batch)
+	early := l.PassesFence(e.Batch)
 	lock := func(n int) {
 		for i := range e.Batch.Works {
-			if early[i] && l.wrong != FenceWithoutLock {
+			if early[i] && l.mutant != FenceWithoutLock {
 				l.flushing[e.Batch.Works[i].Part] += n
 			}
 		}
@@ -60,75 +60,75 @@ func (c *call) flush(e owner.SendFlush, results *FlushResult) {
 	c.commit(func() {
 		w.beforeFlush(e.Batch)
 		lock(-1)
-		fits := l.Fits(e.Batch)
-		if l.wrong == FenceWithoutLock {
+		fits := l.PassesFence(e.Batch)
+		if l.mutant == FenceWithoutLock {
 			fits = early
 		}
 		*results = c.applyFlush(e, fits)
 	})
 }
 
-// applyFlush is the commit point of a flush.
+// applyFlush commits a batch to the ledger and checks the result.
 func (p *process) applyFlush(e owner.SendFlush, fits []bool) FlushResult {
 	w := p.w
-	owned := w.ledger.Fits(e.Batch)
+	owned := w.ledger.PassesFence(e.Batch)
 	results, err := w.ledger.flushFenced(e.Batch, fits)
 	if err != nil {
-		w.fail("the last line of the ledger fired at a flush of %s: %v", p.name, err)
+		w.fail("ledger constraint violated by a flush of %s: %v", p.name, err)
 		return results
 	}
 	for i, r := range results.Works {
 		switch {
 		case r.Fenced:
-			w.some[SawFenced]++
+			w.seen[SawFenced]++
 		case results.Resent[i]:
-			w.some[SawResendFound]++
+			w.seen[SawResendFound]++
 		case e.Resend > 0:
-			w.some[SawResendApplied]++
+			w.seen[SawResendApplied]++
 		}
 	}
-	w.check.committed(p, e.Batch, results, owned)
+	w.check.checkFlush(p, e.Batch, results, owned)
 	return results
 }
 
-// claim takes partitions. Only those with stock are in the simulated ledger, unless the plan says all: the others
-// belong to a node elsewhere.
+// claim claims partitions in the ledger. Unless the plan sets allPartitions, those without stock are treated as owned
+// by a node outside the simulation.
 func (p *process) claim(e owner.ClaimParts) {
 	w := p.w
 	var got []owner.Claim
 	var early []owner.StoredSegment
-	asked := e.Parts
-	if !w.plan.wholeHouse {
-		asked = nil
+	parts := e.Parts
+	if !w.plan.allPartitions {
+		parts = nil
 		for _, part := range e.Parts {
 			if w.check.hasStock(part) {
-				asked = append(asked, part)
+				parts = append(parts, part)
 			}
 		}
 	}
 	begin := func() (end func()) {
-		if w.wrong == LoadBeforeBump { // one statement has one snapshot: of its beginning
-			early = w.ledger.Load(asked, nil)
+		if w.mutant == LoadBeforeBump { // a single statement reads the snapshot taken at its start
+			early = w.ledger.Load(parts, nil)
 		}
 		return func() {}
 	}
 	p.queryIn(begin, func() {
-		got = w.ledger.Claim(e.Session, p.id, asked)
+		got = w.ledger.Claim(e.Session, p.id, parts)
 		w.check.claimed(e.Session, got)
 	}, func(ok bool) {
 		if !ok {
-			w.some[SawClaimFailed]++
-			p.give(owner.ClaimFailed{Asked: e.Parts})
+			w.seen[SawClaimFailed]++
+			p.step(owner.ClaimFailed{Asked: e.Parts})
 			return
 		}
-		if w.wrong == LoadBeforeBump {
+		if w.mutant == LoadBeforeBump {
 			p.keepEarly(early)
 		}
-		p.give(owner.Claimed{Session: e.Session, Asked: e.Parts, Got: got})
+		p.step(owner.Claimed{Session: e.Session, Asked: e.Parts, Got: got})
 	})
 }
 
-// keepEarly keeps what a claim has loaded in its own statement, for the load that follows.
+// keepEarly saves the rows that the LoadBeforeBump mutant read during its claim, to replace the next load.
 func (p *process) keepEarly(loaded []owner.StoredSegment) {
 	if p.w.check.early == nil {
 		p.w.check.early = map[*process]map[segmentKey]owner.StoredSegment{}
@@ -148,8 +148,8 @@ func (p *process) load(e owner.Load) {
 	var loaded []owner.StoredSegment
 	p.query(func() { loaded = p.w.ledger.Load(parts, nil) }, func(ok bool) {
 		if !ok {
-			p.w.some[SawLoadFailed]++
-			p.give(owner.LoadFailed{Parts: e.Parts})
+			p.w.seen[SawLoadFailed]++
+			p.step(owner.LoadFailed{Parts: e.Parts})
 			return
 		}
 		for i, s := range loaded {
@@ -158,7 +158,7 @@ func (p *process) load(e owner.Load) {
 			}
 		}
 		p.w.loss.loaded(p, e.Parts, loaded)
-		p.give(owner.Loaded{Parts: p.build(e.Parts, loaded)})
+		p.step(owner.Loaded{Parts: p.buildEngines(e.Parts, loaded)})
 	})
 }
 
@@ -170,20 +170,20 @@ func (p *process) loadSegments(e owner.LoadSegments) {
 	var loaded []owner.StoredSegment
 	p.query(func() { loaded = p.w.ledger.Load(parts, e.Segments) }, func(ok bool) {
 		if !ok {
-			p.give(owner.LoadFailed{Parts: e.Parts, Added: true, No: e.No})
-			p.w.after(200*time.Millisecond, func() { p.give(owner.Segments{All: p.w.kept()}) }) // asks again
+			p.step(owner.LoadFailed{Parts: e.Parts, Added: true, No: e.No})
+			p.w.after(200*time.Millisecond, func() { p.step(owner.Segments{All: p.w.activeSegments()}) }) // retry
 			return
 		}
-		p.w.some[SawSegmentsAdded]++
+		p.w.seen[SawSegmentsAdded]++
 		if p.w.ledger.over[e.Segments[0].Event] {
-			p.w.some[SawWoken]++
+			p.w.seen[SawWoken]++
 		}
-		p.give(owner.Loaded{Parts: p.build(e.Parts, loaded), Added: true, No: e.No})
+		p.step(owner.Loaded{Parts: p.buildEngines(e.Parts, loaded), Added: true, No: e.No})
 	})
 }
 
-// build makes engines out of rows, partition by partition.
-func (p *process) build(parts []owner.PartEpoch, loaded []owner.StoredSegment) []owner.LoadedPart {
+// buildEngines builds the in-memory segments of each partition from the loaded rows.
+func (p *process) buildEngines(parts []owner.PartEpoch, loaded []owner.StoredSegment) []owner.LoadedPart {
 	return owner.Engines(parts, loaded, func(s *owner.StoredSegment) (*stock.Segment, error) {
 		if s.Area {
 			return stock.NewShare(s.Event, s.Segment, s.Home, s.Capacity), nil
@@ -192,24 +192,24 @@ func (p *process) build(parts []owner.PartEpoch, loaded []owner.StoredSegment) [
 	}, p.rearm)
 }
 
-// rearm returns the holds of a loaded segment as they go on.
+// rearm returns the holds of a loaded segment, with their deadlines adjusted for the new owner.
 func (p *process) rearm(s *owner.StoredSegment) []stock.HoldRow {
 	holds := make([]stock.HoldRow, 0, len(s.Holds))
 	for i := range s.Holds {
 		h := &s.Holds[i]
 		holds = append(holds, h.Rearm(s.Handed, time.Duration(holdTTL)*time.Millisecond, sessionTTL, p.wall()))
 		if h.Leg {
-			p.w.some[SawTakeOverWithLegs]++
+			p.w.seen[SawTakeOverWithLegs]++
 			if h.State == holdTrying {
-				p.w.some[SawTakeOverWhileTrying]++
+				p.w.seen[SawTakeOverWhileTrying]++
 			}
 		} else if h.State == holdHeld {
-			p.w.some[SawTakeOverWithHolds]++
+			p.w.seen[SawTakeOverWithHolds]++
 			if s.Handed || h.RemainingMs >= 0 {
-				p.w.some[SawHandOffWithHolds]++
+				p.w.seen[SawHandOffWithHolds]++
 			}
 			if h.Attempt > 0 {
-				p.w.some[SawTakeOverWithPins]++
+				p.w.seen[SawTakeOverWithPins]++
 			}
 		}
 	}
@@ -223,9 +223,9 @@ func (p *process) release(e owner.Release) {
 	}
 	p.query(func() { p.w.ledger.Release(e.Session, e.Parts) }, func(ok bool) {
 		if !ok {
-			p.w.some[SawReleaseFailed]++
+			p.w.seen[SawReleaseFailed]++
 		}
 		out.Failed = !ok
-		p.give(out)
+		p.step(out)
 	})
 }

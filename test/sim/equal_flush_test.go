@@ -12,14 +12,14 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// buyers, and the limit of each: small, so that it is met.
+// The number of buyers and their limits are small, so that the limits are reached.
 const (
 	buyers   = 3
 	limitMax = 4
 )
 
-// flush has the engines decide some commands and sends what they ask for to both; sometimes under an epoch, a number or
-// a session that is not the partition's.
+// flush runs random commands through the engines and sends the resulting batch to both ledgers, sometimes with a wrong
+// epoch, sequence number or session.
 func (p *pair) flush() {
 	now := nowMs()
 	b := &owner.Batch{ID: p.id(), Now: now}
@@ -45,7 +45,7 @@ func (p *pair) flush() {
 				w.Ops = append(w.Ops, effect.Op)
 			}
 		}
-		if op := p.wrong(ref, now, w.Ops); op != nil {
+		if op := p.staleOp(ref, now, w.Ops); op != nil {
 			w.Ops = append(w.Ops, op)
 			raw[op] = true
 		}
@@ -57,7 +57,7 @@ func (p *pair) flush() {
 		return
 	}
 	slices.SortFunc(b.Works, func(a, b owner.Work) int { return int(a.Part) - int(b.Part) })
-	if !ahead { // sent again when its number has come, it would ask for what the engines have undone
+	if !ahead { // resent later, it would apply operations that the engines have rolled back
 		p.sent = append(p.sent, b)
 	}
 	for i, r := range p.send(b).Works {
@@ -78,7 +78,7 @@ func (p *pair) flush() {
 				continue
 			}
 			p.engines[op.Segment].Settle(op, outcome, now)
-			p.givenBack(op, outcome)
+			p.countReturnedDocuments(op, outcome)
 			if op.Kind == stock.KindHold && outcome == stock.OutcomeApplied {
 				p.holds = append(p.holds, heldBy{op.Hold, op.Segment})
 			}
@@ -97,9 +97,9 @@ func (p *pair) flush() {
 	}
 }
 
-// wrong is what a memory that is behind would ask for: something with a hold that has ended, or the end of one that has
-// time.
-func (p *pair) wrong(ref owner.SegmentRef, now int64, ops []*stock.Op) *stock.Op {
+// staleOp returns an operation that an owner with outdated memory might send, such as one on an ended hold or a
+// premature expiry.
+func (p *pair) staleOp(ref owner.SegmentRef, now int64, ops []*stock.Op) *stock.Op {
 	if len(p.holds) == 0 || rapid.IntRange(0, 3).Draw(p.T, "behind") > 0 {
 		return nil
 	}
@@ -124,9 +124,9 @@ func (p *pair) wrong(ref owner.SegmentRef, now int64, ops []*stock.Op) *stock.Op
 	return nil
 }
 
-// resend sends an old batch again: in both it has its recorded outcomes, or is fenced. One that was fenced, because its
-// session had run out, may be applied now that the session was renewed. A node never sends it again, for it drops what
-// was fenced and loads it anew; so do we.
+// resend sends an earlier batch to both ledgers, which must return its recorded outcomes or fence it. A batch that was
+// fenced for an expired session may now be applied. Nodes never resend such a batch but reload the partition, and so
+// does the test.
 func (p *pair) resend() {
 	if len(p.sent) == 0 {
 		return
@@ -145,17 +145,17 @@ func (p *pair) resend() {
 	}
 }
 
-// send commits a batch in both and compares results and chains.
+// send commits a batch in both ledgers and compares the results and hash chains.
 func (p *pair) send(b *owner.Batch) FlushResult {
 	results, err := p.lane.Flush(b)
 	p.must(err)
 	simulated, err := p.sim.Flush(b)
 	p.must(err)
-	theirs := FlushResult{}
+	fromPostgres := FlushResult{}
 	for _, r := range results {
 		out := owner.WorkResult{Fenced: r.Fenced}
 		out.Outcomes = append(out.Outcomes, r.Outcomes...)
-		theirs.Works, theirs.Resent = append(theirs.Works, out), append(theirs.Resent, r.Resent)
+		fromPostgres.Works, fromPostgres.Resent = append(fromPostgres.Works, out), append(fromPostgres.Resent, r.Resent)
 		if r.Fenced {
 			p.seen["fenced"]++
 		}
@@ -163,18 +163,18 @@ func (p *pair) send(b *owner.Batch) FlushResult {
 			p.seen["resent"]++
 		}
 	}
-	p.same("flush", theirs, simulated)
+	p.assertEqual("flush", fromPostgres, simulated)
 	return simulated
 }
 
-// request is one of a few, with one of two payloads.
+// request returns one of a few idempotency keys, with one of two fingerprints.
 func (p *pair) request() stock.Request {
 	key := uuid.NewSHA1(uuid.NameSpaceURL, fmt.Appendf(nil, "%d/%d", p.run, rapid.IntRange(0, 60).Draw(p.T, "key")))
 	payload := uuid.NewSHA1(uuid.NameSpaceURL, fmt.Append(nil, rapid.IntRange(0, 3).Draw(p.T, "payload")/3))
-	return stock.Request{Scope: number(1, 1), Key: key, Fingerprint: payload}
+	return stock.Request{Scope: makeID(1, 1), Key: key, Fingerprint: payload}
 }
 
-// command draws what a client or the order service may ask of a segment.
+// command returns a random client or order command for a segment.
 func (p *pair) command(ref owner.SegmentRef) stock.Command {
 	if p.mostly == mostlyMoves && ref.Segment <= 3 && rapid.IntRange(0, 3).Draw(p.T, "moves") == 0 {
 		return p.allot(ref)
@@ -206,7 +206,7 @@ func (p *pair) command(ref owner.SegmentRef) stock.Command {
 	}
 	cmd.Kind = rapid.SampledFrom(kinds).Draw(p.T, "kind")
 	if rapid.IntRange(0, 2).Draw(p.T, "natural") < 2 {
-		p.natural(&cmd, o)
+		p.advanceHold(&cmd, o)
 	}
 	switch cmd.Kind {
 	case stock.KindPin:
@@ -228,8 +228,8 @@ func (p *pair) command(ref owner.SegmentRef) stock.Command {
 	return cmd
 }
 
-// grant gives capacity to the other segment of the area, under a new id or one that was used, or takes what was given
-// to either, again perhaps.
+// grant returns a command that sends or credits a capacity transfer between the area's shards. It may repeat an earlier
+// transfer.
 func (p *pair) grant(cmd stock.Command, ref owner.SegmentRef) stock.Command {
 	cmd.Request = stock.Request{}
 	cmd.Kind, cmd.Hold, cmd.Other = stock.KindGrantOut, p.id(), 7-ref.Segment
@@ -245,8 +245,8 @@ func (p *pair) grant(cmd stock.Command, ref owner.SegmentRef) stock.Command {
 	return cmd
 }
 
-// natural is the step that brings a hold nearer to a sale, or beyond it.
-func (p *pair) natural(cmd *stock.Command, o *Order) {
+// advanceHold sets cmd to the next step in the normal life cycle of a hold and its order.
+func (p *pair) advanceHold(cmd *stock.Command, o *Order) {
 	view, ok := p.engines[cmd.Segment].Hold(cmd.Hold)
 	switch {
 	case !ok:
@@ -271,7 +271,7 @@ func (p *pair) newHold(cmd stock.Command, ref owner.SegmentRef) stock.Command {
 		cmd.Ask.Allocations = rapid.Uint64Range(0, 1<<allocations-1).Draw(p.T, "reach")
 	}
 	if rapid.IntRange(0, 2).Draw(p.T, "overdue") == 0 {
-		cmd.TTL = 1 // over by the time that anybody looks
+		cmd.TTL = 1 // expires before the next step
 	}
 	cmd.Quotas = p.limits(int(cmd.Ask.Quantity))
 	return cmd

@@ -12,7 +12,7 @@ import (
 // TestHaltEqualsPostgres is TestLedgerEqualsPostgres with flushes, resends and claims during halts.
 func TestHaltEqualsPostgres(t *testing.T) {
 	t.Parallel()
-	equal(t, mostlyHalts, []string{
+	compareLedgers(t, mostlyHalts, []string{
 		haltedOutcome(stock.KindHold, stock.OutcomeLimitBusy), haltedOutcome(stock.KindOrder, stock.OutcomeOrderLocked),
 		haltedOutcome(stock.KindPin, stock.OutcomeOrderLocked), haltedOutcome(stock.KindLeg, stock.OutcomeOrderLocked),
 		haltedOutcome(stock.KindExtend, stock.OutcomeApplied), haltedOutcome(stock.KindRelease, stock.OutcomeApplied),
@@ -35,7 +35,7 @@ func (p *pair) haltedSteps() {
 	snapshot, err := probe.Read(p.ctx, nil)
 	p.must(err)
 	p.must(probe.Halt(p.ctx, snapshot, "a test"))
-	p.same("halt", snapshot.Halted, p.sim.halt(snapshot.Generation))
+	p.assertEqual("halt", snapshot.Halted, p.sim.halt(snapshot.Generation))
 	for range rapid.IntRange(1, 3).Draw(p.T, "halted steps") {
 		switch rapid.IntRange(0, 7).Draw(p.T, "halted step") {
 		case 7:

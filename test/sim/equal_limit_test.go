@@ -7,11 +7,11 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// limits draws what a hold of some tickets counts against: a visitor, perhaps an account, perhaps a document for each,
-// some of them the same.
+// limits returns random quotas for a hold: a visitor, optionally an account, and optionally one document per ticket,
+// with repeats.
 func (p *pair) limits(tickets int) (quotas []stock.Quota) {
 	key := func(kind byte, what string) uuid.UUID {
-		return number(kind, uint64(p.run)<<8|uint64(rapid.IntRange(1, buyers).Draw(p.T, what)))
+		return makeID(kind, uint64(p.run)<<8|uint64(rapid.IntRange(1, buyers).Draw(p.T, what)))
 	}
 	for d := range stock.Dimension(rapid.IntRange(0, 2).Draw(p.T, "dimensions")) {
 		quotas = append(quotas, stock.Quota{Dimension: 1 + d, Key: key(4, "buyer"),
@@ -26,8 +26,8 @@ func (p *pair) limits(tickets int) (quotas []stock.Quota) {
 	return quotas
 }
 
-// legQuotas are the limits of a leg of n tickets: its hold's, and of its documents the next n that stand for no seat
-// yet. Without documents now and then, as by a node of a version that knows none of legs.
+// legQuotas returns the quotas for a leg of n tickets: those of its hold, with the next n unassigned documents. It
+// sometimes omits the documents, as an older node would.
 func (p *pair) legQuotas(h *holdRow, n int32) (quotas []stock.Quota) {
 	var documents []stock.Quota
 	for _, q := range h.Quotas {

@@ -12,13 +12,14 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// TestMovesEqualPostgres is TestLedgerEqualsPostgres with stock that moves between allocations.
+// TestMovesEqualPostgres is TestLedgerEqualsPostgres with allocation moves.
 func TestMovesEqualPostgres(t *testing.T) {
 	t.Parallel()
-	equal(t, mostlyMoves, []string{"step again", "allocated in area true", "allocated in area false", "added true"})
+	compareLedgers(t, mostlyMoves,
+		[]string{"step again", "allocated in area true", "allocated in area false", "added true"})
 }
 
-// allot draws the step of a new move, or the last one again.
+// allot returns the step of a new move, or repeats the previous step.
 func (p *pair) allot(ref owner.SegmentRef) stock.Command {
 	if n := len(p.sim.moves); n > 0 && p.sim.moves[n-1].moved[ref.Segment] > 0 && rapid.Bool().Draw(p.T, "again") {
 		p.seen["step again"]++
@@ -44,22 +45,23 @@ func (p *pair) compareAllocations() {
 	p.must(err)
 	for _, s := range p.sim.sortedSegments() {
 		p.seen[fmt.Sprint("added ", s.added != 0)]++
-		for a, want := range lotsOf(s) {
+		for a, want := range allocationCounts(s) {
 			if a == 0 {
-				n := p.arriving(s.ref.Segment)
+				n := p.incomingCapacity(s.ref.Segment)
 				want.Capacity, want.Free = want.Capacity+n, want.Free+n
 			}
 			got := all[s.ref.Segment].CountsIn(stock.Allocation(a).Mask())
 			got.Apart, got.Named = 0, false
-			if p.same("allocation", got, want); a > 0 && want.Held > 0 {
+			if p.assertEqual("allocation", got, want); a > 0 && want.Held > 0 {
 				p.seen[fmt.Sprint("allocated in area ", s.area)]++
 			}
 		}
 	}
 }
 
-// arriving is what the simulated ledger has under way to a segment. Readers count it there.
-func (p *pair) arriving(to stock.SegmentNo) (n int32) {
+// incomingCapacity returns the capacity in transit to a segment in the simulated ledger. Readers count it towards that
+// segment.
+func (p *pair) incomingCapacity(to stock.SegmentNo) (n int32) {
 	for _, g := range p.sim.GrantsUntaken() {
 		if g.Event == p.event && g.To == to {
 			n += g.Quantity

@@ -18,10 +18,10 @@ import (
 
 const bank = "bank"
 
-// sale takes one step of one order in both.
-func (p *pair) sale() {
+// orderStep applies a random step to a random order in both ledgers.
+func (p *pair) orderStep() {
 	if len(p.orders) == 0 {
-		p.fact(Payment{ID: p.id(), ProviderRef: p.id().String()})
+		p.randomFact(Payment{ID: p.id(), ProviderRef: p.id().String()})
 		return
 	}
 	o := p.sim.orders[rapid.SampledFrom(p.orders).Draw(p.T, "order")]
@@ -34,15 +34,15 @@ func (p *pair) sale() {
 	}
 	switch what := rapid.IntRange(0, 19).Draw(p.T, "step"); {
 	case what < 2 || what > 2 && what < 6 && o.State != steps.PendingPayment && o.State != steps.Paid:
-		p.after(o, now)
+		p.postSaleStep(o, now)
 	case what == 19:
 		p.move(o, now)
 	case what == 18:
 		p.captureFail(o, now)
 	case what == 17:
-		p.lists(now)
+		p.compareWorkLists(now)
 	case (what > 14 || what == 2) && len(p.refs) > 0:
-		p.fact(rapid.SampledFrom(p.refs).Draw(p.T, "payment"))
+		p.randomFact(rapid.SampledFrom(p.refs).Draw(p.T, "payment"))
 	case o.State == steps.PendingPayment:
 		p.beginPayment(o, now)
 	case o.State == steps.Paying && len(pays) == 0:
@@ -50,15 +50,15 @@ func (p *pair) sale() {
 	case o.State == steps.Paid:
 		p.issue(o, now)
 	case len(pays) > 0:
-		p.fact(pays[0])
+		p.randomFact(pays[0])
 	}
 }
 
 func (p *pair) beginPayment(o *Order, now int64) {
 	until := now + hour
-	theirs, why := p.db.PaymentBegin(p.ctx, o.ID, 3, time.UnixMilli(until), time.UnixMilli(now))
+	fromPostgres, why := p.db.PaymentBegin(p.ctx, o.ID, 3, time.UnixMilli(until), time.UnixMilli(now))
 	simulated, err := p.sim.PaymentBegin(o.ID, 3, until, now)
-	p.same("payment begin", fmt.Sprint(theirs, why), fmt.Sprint(simulated, err))
+	p.assertEqual("payment begin", fmt.Sprint(fromPostgres, why), fmt.Sprint(simulated, err))
 }
 
 func (p *pair) insertPayment(o *Order) {
@@ -73,9 +73,9 @@ func (p *pair) insertPayment(o *Order) {
 	p.refs = append(p.refs, pay)
 }
 
-// fact tells both what the provider says of a payment, perhaps again, perhaps with a wrong amount, perhaps of one that
-// nobody knows.
-func (p *pair) fact(pay Payment) {
+// randomFact applies a random provider event to both ledgers. It may be a duplicate, have a wrong amount, or refer to
+// an unknown payment.
+func (p *pair) randomFact(pay Payment) {
 	now := nowMs()
 	f := Fact{Ref: pay.ProviderRef, Amount: pay.Amount}
 	f.Kind = rapid.SampledFrom([]string{steps.PaymentAuthorized, steps.PaymentAuthorized, steps.PaymentCaptured,
@@ -84,14 +84,14 @@ func (p *pair) fact(pay Payment) {
 		f.Amount++
 	}
 	f.ID = fmt.Sprint(f.Ref, ":", f.Kind, rapid.IntRange(0, 2).Draw(p.T, "message"))
-	if _, told := p.sim.facts[f.ID]; told { // the same message has the same words
+	if _, told := p.sim.facts[f.ID]; told { // a duplicate has the same content
 		f.Amount = pay.Amount
 	}
-	p.tell(f, now)
+	p.applyFact(f, now)
 }
 
-// tell tells both a fact.
-func (p *pair) tell(f Fact, now int64) {
+// applyFact applies a provider event to both ledgers and compares the verdicts.
+func (p *pair) applyFact(f Fact, now int64) {
 	amount := max(f.Amount, 1)
 	verdicts, err := p.db.PaymentTake(p.ctx, []ledger.PaymentFact{{
 		Provider: bank, ID: f.ID, Ref: f.Ref, Kind: f.Kind, Amount: amount, Currency: "EUR", At: time.UnixMilli(now),
@@ -100,12 +100,12 @@ func (p *pair) tell(f Fact, now int64) {
 	f.Amount = amount
 	simulated, err := p.sim.Take([]Fact{f}, now)
 	p.must(err)
-	p.same("fact "+f.Kind, verdicts,
+	p.assertEqual("fact "+f.Kind, verdicts,
 		[]ledger.FactVerdict{{Code: simulated[0].Code, Again: simulated[0].Again, Order: simulated[0].Order}})
 	p.seen[fmt.Sprint("verdict ", simulated[0].Code)]++
 }
 
-// move ends an order's payment as a worker does, perhaps one that knows an older attempt.
+// move ends an order's payment as a worker does, sometimes with a stale attempt number.
 func (p *pair) move(o *Order, now int64) {
 	to, event := steps.Expired, steps.EventDeadline
 	switch {
@@ -122,18 +122,18 @@ func (p *pair) move(o *Order, now int64) {
 		return
 	}
 	if to == steps.Expired {
-		theirs, err := p.db.OrderExpire(p.ctx, o.ID, from, attempt, "", time.UnixMilli(now))
+		fromPostgres, err := p.db.OrderExpire(p.ctx, o.ID, from, attempt, "", time.UnixMilli(now))
 		p.must(err)
 		simulated, err := p.sim.OrderExpire(o.ID, from, attempt, now)
 		p.must(err)
-		p.same("order expiry", theirs, simulated)
+		p.assertEqual("order expiry", fromPostgres, simulated)
 		return
 	}
-	theirs, err := p.db.OrderMove(p.ctx, o.ID, from, to, event, attempt, "", time.UnixMilli(now))
+	fromPostgres, err := p.db.OrderMove(p.ctx, o.ID, from, to, event, attempt, "", time.UnixMilli(now))
 	p.must(err)
 	simulated, err := p.sim.OrderMove(o.ID, from, to, event, attempt, 0, now)
 	p.must(err)
-	p.same("order move", theirs, simulated)
+	p.assertEqual("order move", fromPostgres, simulated)
 }
 
 func (p *pair) captureFail(o *Order, now int64) {
@@ -141,11 +141,11 @@ func (p *pair) captureFail(o *Order, now int64) {
 	if pay == nil {
 		return
 	}
-	theirs, err := p.db.CaptureFail(p.ctx, o.ID, pay.ID, "", time.UnixMilli(now))
+	fromPostgres, err := p.db.CaptureFail(p.ctx, o.ID, pay.ID, "", time.UnixMilli(now))
 	p.must(err)
 	simulated, err := p.sim.CaptureFail(o.ID, pay.ID, now)
 	p.must(err)
-	p.same("capture fail", theirs, simulated)
+	p.assertEqual("capture fail", fromPostgres, simulated)
 }
 
 func (p *pair) placed(o *Order) *Payment {
@@ -163,42 +163,42 @@ func (p *pair) issue(o *Order, now int64) {
 		tickets = append(tickets, ledger.NewTicket{ID: p.id(), Seat: l.Seat, Code: "c"})
 	}
 	pay := p.placed(o)
-	theirs, err := p.db.Issue(p.ctx, []ledger.NewIssue{{Order: o.ID, Payment: pay.ID, Tickets: tickets}},
+	fromPostgres, err := p.db.Issue(p.ctx, []ledger.NewIssue{{Order: o.ID, Payment: pay.ID, Tickets: tickets}},
 		time.UnixMilli(now))
 	p.must(err)
 	simulated, err := p.sim.Issue(o.ID, pay.ID, now)
 	p.must(err)
-	p.same("issue", theirs, []int32{simulated})
+	p.assertEqual("issue", fromPostgres, []int32{simulated})
 	p.seen[fmt.Sprint("issued ", simulated)]++
 }
 
-// lists compares what the workers look for.
-func (p *pair) lists(now int64) {
+// compareWorkLists compares the results of the queries that background workers poll.
+func (p *pair) compareWorkLists(now int64) {
 	mine := func(id uuid.UUID) bool { return p.sim.orders[id] == nil }
 	follow, err := p.db.OrdersToFollow(p.ctx, time.UnixMilli(now+hour), 10_000)
 	p.must(err)
 	slices.SortFunc(follow, byID)
-	p.same("orders to follow", slices.DeleteFunc(follow, mine), p.sim.OrdersToFollow(now+hour))
+	p.assertEqual("orders to follow", slices.DeleteFunc(follow, mine), p.sim.OrdersToFollow(now+hour))
 	overdue, err := p.db.OrdersOverdue(p.ctx, time.UnixMilli(now+2*hour), true, 10_000)
 	p.must(err)
 	slices.SortFunc(overdue, byID)
-	p.same("orders overdue", slices.DeleteFunc(overdue, mine), p.sim.OrdersOverdue(now+2*hour))
+	p.assertEqual("orders overdue", slices.DeleteFunc(overdue, mine), p.sim.OrdersOverdue(now+2*hour))
 	loose, err := p.db.LoosePins(p.ctx, 10_000)
 	p.must(err)
 	loose = slices.DeleteFunc(loose, func(o steps.Order) bool { return mine(o.ID) })
 	slices.SortFunc(loose, func(a, b steps.Order) int { return byID(a.Hold, b.Hold) })
-	p.same("loose pins", loose, p.sim.LoosePins())
+	p.assertEqual("loose pins", loose, p.sim.LoosePins())
 }
 
-// soldTo is whether a hold has a sold seat.
-func (p *pair) soldTo(id uuid.UUID) bool {
+// hasSoldSeat reports whether a hold has a sold seat.
+func (p *pair) hasSoldSeat(id uuid.UUID) bool {
 	_, seats, _ := p.sim.Hold(id)
 	return slices.ContainsFunc(seats, func(s stock.SeatRow) bool { return s.State == stock.Sold })
 }
 
-// compareRows compares everything that is written down.
+// compareRows compares all rows of the two ledgers.
 func (p *pair) compareRows() {
-	p.same("rows", p.dump(), p.sim.Dump())
+	p.assertEqual("rows", p.dump(), p.sim.Dump())
 	for _, ref := range p.segments {
 		var head []byte
 		var seq, epoch, session int64
@@ -206,27 +206,27 @@ func (p *pair) compareRows() {
 		p.must(p.db.SQL().QueryRowContext(p.ctx,
 			`SELECT session, epoch, applied_seq, head_hash FROM ledger.part WHERE part = $1`,
 			int32(ref.Part)).Scan(&session, &epoch, &seq, &head))
-		p.same("partition", fmt.Sprintf("%d %d %d %x", session, epoch, seq, head),
+		p.assertEqual("partition", fmt.Sprintf("%d %d %d %x", session, epoch, seq, head),
 			fmt.Sprintf("%d %d %d %x", row.session, row.epoch, row.seq, row.head))
 	}
-	theirs := map[string]int32{}
+	fromPostgres := map[string]int32{}
 	p.rows(`SELECT dimension, key, n FROM ledger.quota WHERE event = $1`, func(r *sql.Rows) error {
 		var d, n int32
 		var key uuid.UUID
 		err := r.Scan(&d, &key, &n)
-		theirs[fmt.Sprint(d, key)] = n
+		fromPostgres[fmt.Sprint(d, key)] = n
 		return err
 	}, p.event)
 	simulated := map[string]int32{}
 	for k, n := range p.sim.quota {
 		simulated[fmt.Sprint(k.dimension, k.key)] = n
 	}
-	p.same("counters", theirs, simulated)
+	p.assertEqual("counters", fromPostgres, simulated)
 	for key, row := range p.sim.keys {
 		r, err := p.db.Replayed(p.ctx, key.scope, key.key)
 		p.must(err)
 		_, outcome, _ := p.sim.Replayed(key.scope, key.key)
-		p.same("request", fmt.Sprint(r.Fingerprint, r.Kind, r.Hold, r.Order, r.Outcome, r.Refused),
+		p.assertEqual("request", fmt.Sprint(r.Fingerprint, r.Kind, r.Hold, r.Order, r.Outcome, r.Refused),
 			fmt.Sprint(row.fingerprint, int16(row.kind), row.hold, row.order, int16(outcome), int16(row.refused)))
 	}
 	p.compareOutbox()
@@ -235,13 +235,13 @@ func (p *pair) compareRows() {
 }
 
 func (p *pair) compareGrants() {
-	theirs := map[uuid.UUID]string{}
+	fromPostgres := map[uuid.UUID]string{}
 	p.rows(`SELECT id, from_seg, to_seg, n, given_part, given_seq, coalesce(taken_part, -1), coalesce(taken_seq, -1)
 		FROM ledger.grants WHERE event = $1`, func(r *sql.Rows) error {
 		var id uuid.UUID
 		var from, to, n, givenPart, givenSeq, takenPart, takenSeq int64
 		err := r.Scan(&id, &from, &to, &n, &givenPart, &givenSeq, &takenPart, &takenSeq)
-		theirs[id] = fmt.Sprint(from, to, n, givenPart, givenSeq, takenPart, takenSeq)
+		fromPostgres[id] = fmt.Sprint(from, to, n, givenPart, givenSeq, takenPart, takenSeq)
 		return err
 	}, p.event)
 	simulated := map[uuid.UUID]string{}
@@ -252,7 +252,7 @@ func (p *pair) compareGrants() {
 		}
 		simulated[id] = fmt.Sprint(g.from, g.to, g.n, g.given.part, g.given.seq, takenPart, takenSeq)
 	}
-	p.same("grants", theirs, simulated)
+	p.assertEqual("grants", fromPostgres, simulated)
 	left, err := p.db.GrantsUntaken(p.ctx, 1000)
 	p.must(err)
 	var untaken []stock.Untaken
@@ -261,7 +261,7 @@ func (p *pair) compareGrants() {
 			untaken = append(untaken, g)
 		}
 	}
-	p.same("grants on their way", untaken, p.sim.GrantsUntaken())
+	p.assertEqual("grants on their way", untaken, p.sim.GrantsUntaken())
 }
 
 func (p *pair) compareOutbox() {
@@ -272,7 +272,7 @@ func (p *pair) compareOutbox() {
 			if err := r.Scan(&topic, &about); err != nil {
 				return err
 			}
-			if id, err := uuid.Parse(about); err == nil && (p.sim.orders[id] != nil || p.knows(about)) {
+			if id, err := uuid.Parse(about); err == nil && (p.sim.orders[id] != nil || p.knowsRef(about)) {
 				jobs = append(jobs, topic+" "+about)
 			}
 			return nil
@@ -287,11 +287,11 @@ func (p *pair) compareOutbox() {
 	}
 	slices.SortFunc(jobs, cmp.Compare[string])
 	slices.SortFunc(simulated, cmp.Compare[string])
-	p.same("outbox", jobs, simulated)
+	p.assertEqual("outbox", jobs, simulated)
 }
 
-// knows is whether a provider's name for a payment was used in this run.
-func (p *pair) knows(ref string) bool {
+// knowsRef reports whether a provider reference was used in this sequence.
+func (p *pair) knowsRef(ref string) bool {
 	for _, j := range p.sim.outbox {
 		if j.Ref == ref {
 			return true
@@ -310,7 +310,7 @@ func (p *pair) rows(query string, scan func(*sql.Rows) error, args ...any) {
 	p.must(rows.Err())
 }
 
-// dump is Postgres's rows as Ledger.Dump writes the simulated ones.
+// dump formats the rows in Postgres like Ledger.Dump.
 func (p *pair) dump() (text string) {
 	line := func(format string, args ...any) { text += fmt.Sprintf(format, args...) }
 	for _, ref := range p.segments {
@@ -345,10 +345,10 @@ func (p *pair) dump() (text string) {
 		var legs, documents string
 		err := r.Scan(&id, &state, &try, &legs, &generation, &quantity, &deadline, &last, &left,
 			&ordered, &attempt, &documents)
-		if state == int(stock.HoldTrying) || state == int(stock.HoldDropped) { // by the clock of each
+		if state == int(stock.HoldTrying) || state == int(stock.HoldDropped) { // these depend on each ledger's own clock
 			deadline, last = time.UnixMilli(0), time.UnixMilli(0)
 		}
-		if legs != "{}" && state == int(stock.HoldEnded) && quantity > 0 && p.soldTo(id) {
+		if legs != "{}" && state == int(stock.HoldEnded) && quantity > 0 && p.hasSoldSeat(id) {
 			p.seen["wide sold"]++
 		}
 		line("hold %v state %d try %d legs %v gen %d quantity %d deadline %d max %d left %d order %v/%d documents %v\n", id,

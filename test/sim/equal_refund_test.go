@@ -15,25 +15,24 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// after takes one step of what may follow a sale, or the end of an order, in both: a refund, a payment that comes late,
-// an event that is cancelled.
-func (p *pair) after(o *Order, now int64) {
-	r := p.sim.late(o.ID, o.Attempt)
+// postSaleStep applies a random refund, late payment or event cancellation step to both ledgers.
+func (p *pair) postSaleStep(o *Order, now int64) {
+	r := p.sim.latePayment(o.ID, o.Attempt)
 	switch what := rapid.IntRange(0, 9).Draw(p.T, "after"); {
 	case what == 9:
 		p.cancelEvent(now)
 	case what == 8:
-		p.afterLists(o, now)
+		p.compareRefundWorkLists(o, now)
 	case what == 7 && len(p.sim.refunds) > 0:
-		p.sendBack(rapid.SampledFrom(p.sortedRefunds()).Draw(p.T, "refund"), now)
+		p.completeRefund(rapid.SampledFrom(p.sortedRefunds()).Draw(p.T, "refund"), now)
 	case r != nil && r.Open() && what < 5:
-		p.lateNatural(o, r, now)
+		p.advanceLatePayment(o, r, now)
 	case what == 5 || what == 6:
 		p.lateStep(o, now)
 	case o.State == steps.Refunding && what > 2:
 		for _, refund := range p.sortedRefunds() {
 			if refund.Order == o.ID && !refund.Sent {
-				p.sendBack(refund, now)
+				p.completeRefund(refund, now)
 				return
 			}
 		}
@@ -42,15 +41,15 @@ func (p *pair) after(o *Order, now int64) {
 	}
 }
 
-// afterAny is that of any order.
-func (p *pair) afterAny() {
+// postSaleStepAny runs postSaleStep on a random order.
+func (p *pair) postSaleStepAny() {
 	if len(p.orders) > 0 {
-		p.after(p.sim.orders[rapid.SampledFrom(p.orders).Draw(p.T, "order")], nowMs())
+		p.postSaleStep(p.sim.orders[rapid.SampledFrom(p.orders).Draw(p.T, "order")], nowMs())
 	}
 }
 
-// bought is an order that is issued, or that has expired and is paid late.
-func (p *pair) bought(late bool) {
+// buyOrder creates an order and issues it or, if late is set, expires it and then pays it.
+func (p *pair) buyOrder(late bool) {
 	no, id := stock.SegmentNo(rapid.IntRange(1, 2).Draw(p.T, "segment")), p.id()
 	hold := stock.NewCoordinatedID(stock.PartitionOf(p.event, no), id, id, "hold")
 	cmd := stock.Command{Event: p.event, Segment: no, Hold: hold, TTL: hour, MaxTTL: 2 * hour}
@@ -62,7 +61,7 @@ func (p *pair) bought(late bool) {
 	do(stock.KindHold)
 	_, rows, _ := p.sim.Hold(hold)
 	if len(rows) == 0 {
-		return // nobody has the partition, or the seats are gone
+		return // the partition has no owner, or the seats are taken
 	}
 	cmd.NewOrder = &stock.NewOrder{ID: p.id(), Buyer: "b", Currency: "EUR"}
 	for _, row := range rows {
@@ -78,16 +77,16 @@ func (p *pair) bought(late bool) {
 	cmd.Order, cmd.Attempt = o.ID, o.Attempt
 	do(stock.KindPin)
 	if late {
-		theirs, err := p.db.OrderExpire(p.ctx, o.ID, steps.Paying, o.Attempt, "", time.UnixMilli(now))
+		fromPostgres, err := p.db.OrderExpire(p.ctx, o.ID, steps.Paying, o.Attempt, "", time.UnixMilli(now))
 		p.must(err)
 		simulated, err := p.sim.OrderExpire(o.ID, steps.Paying, o.Attempt, now)
 		p.must(err)
-		p.same("order expiry", theirs, simulated)
+		p.assertEqual("order expiry", fromPostgres, simulated)
 		if cmd.Free = true; rapid.Bool().Draw(p.T, "unpinned") {
 			do(stock.KindUnpin)
 		}
 	}
-	p.tell(Fact{ID: pay.ProviderRef + ":pays", Ref: pay.ProviderRef,
+	p.applyFact(Fact{ID: pay.ProviderRef + ":pays", Ref: pay.ProviderRef,
 		Kind:   rapid.SampledFrom([]string{steps.PaymentAuthorized, steps.PaymentCaptured}).Draw(p.T, "pays"),
 		Amount: pay.Amount}, now)
 	if !late {
@@ -107,13 +106,14 @@ func (p *pair) sortedRefunds() []Refund {
 	return all
 }
 
-// refundDecide asks for some lines, or all, sometimes for one that is not the order's, sometimes again.
+// refundDecide requests a full or partial refund in both ledgers. The request may be a duplicate or name a seat outside
+// the order.
 func (p *pair) refundDecide(o *Order, now int64) {
 	id := p.id()
 	if all := p.sortedRefunds(); len(all) > 0 && rapid.IntRange(0, 5).Draw(p.T, "again") == 0 {
-		id = p.theirs(rapid.SampledFrom(all).Draw(p.T, "the same"))
+		id = p.postgresRefundID(rapid.SampledFrom(all).Draw(p.T, "the same"))
 		if p.sim.refunds[id] == nil {
-			return // nobody has asked for it
+			return // an automatic refund has no request to repeat
 		}
 	}
 	var seats []stock.SeatID
@@ -130,12 +130,12 @@ func (p *pair) refundDecide(o *Order, now int64) {
 	p.must(err)
 	simulated, err := p.sim.RefundDecide(o.ID, id, noID, seats, now)
 	p.must(err)
-	p.same("refund", code, simulated)
+	p.assertEqual("refund", code, simulated)
 	p.seen[fmt.Sprint("refund ", code)]++
 }
 
-// theirs is the id under which Postgres has a refund: its own, if nobody has asked for it.
-func (p *pair) theirs(r Refund) (id uuid.UUID) {
+// postgresRefundID returns a refund's ID in Postgres, which generates its own IDs for automatic refunds.
+func (p *pair) postgresRefundID(r Refund) (id uuid.UUID) {
 	p.rows(`SELECT id FROM ledger.refunds WHERE payment = $1`, func(rows *sql.Rows) error {
 		var one uuid.UUID
 		err := rows.Scan(&one)
@@ -147,28 +147,28 @@ func (p *pair) theirs(r Refund) (id uuid.UUID) {
 	return id
 }
 
-// sendBack says that a refund was sent, or that it had only to be voided.
-func (p *pair) sendBack(r Refund, now int64) {
-	id, at := p.theirs(r), time.UnixMilli(now)
+// completeRefund marks a refund as sent or voided in both ledgers.
+func (p *pair) completeRefund(r Refund, now int64) {
+	id, at := p.postgresRefundID(r), time.UnixMilli(now)
 	if rapid.IntRange(0, 3).Draw(p.T, "void") == 0 {
-		theirs, err := p.db.RefundVoided(p.ctx, id, at)
+		fromPostgres, err := p.db.RefundVoided(p.ctx, id, at)
 		p.must(err)
 		simulated, err := p.sim.RefundVoided(r.ID, now)
 		p.must(err)
-		p.same("refund voided", theirs, simulated)
-		p.seen[fmt.Sprint("voided ", theirs)]++
+		p.assertEqual("refund voided", fromPostgres, simulated)
+		p.seen[fmt.Sprint("voided ", fromPostgres)]++
 		return
 	}
-	theirs, err := p.db.RefundSent(p.ctx, id, at)
+	fromPostgres, err := p.db.RefundSent(p.ctx, id, at)
 	p.must(err)
 	simulated, err := p.sim.RefundSent(r.ID, now)
 	p.must(err)
-	p.same("refund sent", theirs, simulated)
-	p.seen[fmt.Sprint("sent ", theirs)]++
+	p.assertEqual("refund sent", fromPostgres, simulated)
+	p.seen[fmt.Sprint("sent ", fromPostgres)]++
 }
 
-// lateNatural is the step that brings an order that was paid late nearer to its seats.
-func (p *pair) lateNatural(o *Order, r *steps.LatePayment, now int64) {
+// advanceLatePayment applies the next step in the normal handling of a late payment.
+func (p *pair) advanceLatePayment(o *Order, r *steps.LatePayment, now int64) {
 	segments := segmentsOf(o)
 	row := p.sim.holds[o.Hold]
 	switch {
@@ -193,7 +193,7 @@ func (p *pair) lateNatural(o *Order, r *steps.LatePayment, now int64) {
 	}
 }
 
-// lateHold takes the seats of an order anew, or others.
+// lateHold creates a new hold on the order's original seats, or on other seats.
 func (p *pair) lateHold(o *Order, no stock.SegmentNo, others bool) (uuid.UUID, []stock.SeatID) {
 	id := p.id()
 	cmd := stock.Command{Kind: stock.KindHold, Event: p.event, Segment: no, TTL: hour, MaxTTL: 2 * hour,
@@ -218,7 +218,7 @@ func (p *pair) lateHold(o *Order, no stock.SegmentNo, others bool) (uuid.UUID, [
 	return cmd.Hold, seats
 }
 
-// lateStep is a step at any time: with any hold, of any payment.
+// lateStep applies a random late payment step with an arbitrary hold or payment, whatever the order's state.
 func (p *pair) lateStep(o *Order, now int64) {
 	switch rapid.IntRange(0, 4).Draw(p.T, "late step") {
 	case 0:
@@ -250,10 +250,10 @@ func (p *pair) lateStep(o *Order, now int64) {
 }
 
 func (p *pair) lateAdopt(o *Order, hold uuid.UUID, seats []stock.SeatID, now int64) {
-	theirs, err := p.db.LateAdopt(p.ctx, o.ID, o.Attempt, hold, seats, time.UnixMilli(now))
+	fromPostgres, err := p.db.LateAdopt(p.ctx, o.ID, o.Attempt, hold, seats, time.UnixMilli(now))
 	p.must(err)
 	simulated := p.sim.LateAdopt(o.ID, o.Attempt, hold, seats)
-	p.same("late adopt", theirs, simulated <= adoptedBefore)
+	p.assertEqual("late adopt", fromPostgres, simulated <= adoptedBefore)
 	p.seen[fmt.Sprint("adopted ", simulated)]++
 }
 
@@ -262,113 +262,114 @@ func (p *pair) lateOffer(o *Order, hold uuid.UUID, seats []stock.SeatID, now int
 	if rapid.IntRange(0, 3).Draw(p.T, "short offer") == 0 {
 		until = now
 	}
-	theirs, err := p.db.LateOffer(p.ctx, o.ID, o.Attempt, hold, seats, time.UnixMilli(until))
+	fromPostgres, err := p.db.LateOffer(p.ctx, o.ID, o.Attempt, hold, seats, time.UnixMilli(until))
 	p.must(err)
-	p.same("late offer", theirs, p.sim.LateOffer(o.ID, o.Attempt, hold, seats, until))
-	p.seen[fmt.Sprint("offered ", theirs)]++
+	p.assertEqual("late offer", fromPostgres, p.sim.LateOffer(o.ID, o.Attempt, hold, seats, until))
+	p.seen[fmt.Sprint("offered ", fromPostgres)]++
 }
 
-// lateAnswer says yes or no to an offer, if there is one.
+// lateAnswer accepts or declines an order's offer, if it has one.
 func (p *pair) lateAnswer(o *Order, now int64) {
 	if rapid.IntRange(0, 2).Draw(p.T, "no") == 0 {
 		p.lateReturn(o, now)
 		return
 	}
-	theirs, err := p.db.LateAccept(p.ctx, o.ID, time.UnixMilli(now))
+	fromPostgres, err := p.db.LateAccept(p.ctx, o.ID, time.UnixMilli(now))
 	p.must(err)
 	simulated := p.sim.LateAccept(o.ID, now)
-	p.same("late accept", theirs, simulated)
+	p.assertEqual("late accept", fromPostgres, simulated)
 	p.seen[fmt.Sprint("accepted ", simulated)]++
 }
 
 func (p *pair) lateDecide(o *Order, payment uuid.UUID, now int64) {
-	theirs, err := p.db.LateDecide(p.ctx, o.ID, o.Attempt, payment, time.UnixMilli(now))
+	fromPostgres, err := p.db.LateDecide(p.ctx, o.ID, o.Attempt, payment, time.UnixMilli(now))
 	p.must(err)
 	simulated, err := p.sim.LateDecide(o.ID, o.Attempt, payment, now)
 	p.must(err)
-	p.same("late decide", theirs, simulated)
+	p.assertEqual("late decide", fromPostgres, simulated)
 	p.seen[fmt.Sprint("late decided ", simulated)]++
 }
 
 func (p *pair) lateReturn(o *Order, now int64) {
-	theirs, err := p.db.LateReturn(p.ctx, o.ID, o.Attempt, "r", time.UnixMilli(now))
+	fromPostgres, err := p.db.LateReturn(p.ctx, o.ID, o.Attempt, "r", time.UnixMilli(now))
 	p.must(err)
 	simulated, err := p.sim.LateReturn(o.ID, o.Attempt, now)
 	p.must(err)
-	p.same("late return", theirs, simulated)
+	p.assertEqual("late return", fromPostgres, simulated)
 	p.seen[fmt.Sprint("late returned ", simulated)]++
 }
 
-// cancelEvent cancels the event, rarely, or goes on with its mass refund.
+// cancelEvent occasionally cancels the event, or continues its mass refund.
 func (p *pair) cancelEvent(now int64) {
-	s, event, at := p.sim.shows[p.event], p.event, time.UnixMilli(now)
+	s, event, at := p.sim.events[p.event], p.event, time.UnixMilli(now)
 	if !s.cancelled && rapid.IntRange(0, 4).Draw(p.T, "not yet") > 0 {
 		return
 	}
 	mass := p.id()
 	again, err := p.db.EventCancel(p.ctx, event, mass, "r", "a", at)
 	p.must(err)
-	p.same("event cancelled before", again, p.sim.EventCancel(p.event, mass) == 1)
+	p.assertEqual("event cancelled before", again, p.sim.EventCancel(p.event, mass) == 1)
 	p.seen["cancelled"]++
 	after := noID
 	for range rapid.IntRange(0, 3).Draw(p.T, "steps of the mass refund") {
-		theirs, err := p.db.MassRefundStep(p.ctx, s.mass, after, 2, at)
+		fromPostgres, err := p.db.MassRefundStep(p.ctx, s.mass, after, 2, at)
 		p.must(err)
 		simulated, err := p.sim.MassRefundStep(p.event, after, 2, now)
 		p.must(err)
-		p.same("mass refund", theirs, simulated)
+		p.assertEqual("mass refund", fromPostgres, simulated)
 		if after = simulated; after == noID {
 			break
 		}
 		p.seen["mass refunded"]++
 	}
-	theirs, err := p.db.MassRefundGet(p.ctx, event)
+	fromPostgres, err := p.db.MassRefundGet(p.ctx, event)
 	p.must(err)
-	p.same("mass refund finished", theirs.FinishedAt.Valid, s.returned)
+	p.assertEqual("mass refund finished", fromPostgres.FinishedAt.Valid, s.returned)
 	if s.returned {
 		p.seen["mass refund finished"]++
 	}
 }
 
-// afterLists compares what the workers look for.
-func (p *pair) afterLists(o *Order, now int64) {
+// compareRefundWorkLists compares the seats to release and the open late payments that workers poll for.
+func (p *pair) compareRefundWorkLists(o *Order, now int64) {
 	rows, err := p.db.SeatsToUnsell(p.ctx, o.ID)
 	p.must(err)
 	simulated := p.sim.SeatsToUnsell(o.ID)
-	for i := range simulated { // only these are read
+	for i := range simulated { // only these fields are read
 		simulated[i] = stock.SeatRow{Seat: simulated[i].Seat, State: simulated[i].State}
 	}
-	p.same("seats to unsell", fmt.Sprint(rows), fmt.Sprint(simulated))
+	p.assertEqual("seats to unsell", fmt.Sprint(rows), fmt.Sprint(simulated))
 	p.seen["to unsell"] += len(rows)
 	open, err := p.db.LateOpen(p.ctx, time.UnixMilli(now+hour/2), 10_000)
 	p.must(err)
 	slices.SortFunc(open, byID)
-	p.same("late payments", slices.DeleteFunc(open, func(id uuid.UUID) bool { return p.sim.orders[id] == nil }),
+	p.assertEqual("late payments", slices.DeleteFunc(open, func(id uuid.UUID) bool { return p.sim.orders[id] == nil }),
 		p.sim.LateOpen(now+hour/2))
-	p.lateRow(o)
+	p.compareLateRow(o)
 }
 
-// lateRow compares the row of a late payment.
-func (p *pair) lateRow(o *Order) {
-	theirs, err := p.db.LateGet(p.ctx, o.ID)
+// compareLateRow compares an order's late payment in the two ledgers.
+func (p *pair) compareLateRow(o *Order) {
+	fromPostgres, err := p.db.LateGet(p.ctx, o.ID)
 	if errors.Is(err, ledger.ErrNotFound) {
 		err = nil
 	}
 	p.must(err)
-	text := fmt.Sprint(theirs.Attempt, theirs.Payment, theirs.Captured, theirs.State, theirs.Hold,
-		theirs.Seats, theirs.Until.UnixMilli())
+	text := fmt.Sprint(fromPostgres.Attempt, fromPostgres.Payment, fromPostgres.Captured,
+		fromPostgres.State, fromPostgres.Hold,
+		fromPostgres.Seats, fromPostgres.Until.UnixMilli())
 	r, found := p.sim.LateGet(o.ID)
 	if !found {
-		p.same("late payment", theirs.State, "")
+		p.assertEqual("late payment", fromPostgres.State, "")
 		return
 	}
-	p.same("late payment", text, fmt.Sprint(r.Attempt, r.Payment, r.Captured, r.State, r.Hold,
+	p.assertEqual("late payment", text, fmt.Sprint(r.Attempt, r.Payment, r.Captured, r.State, r.Hold,
 		r.Seats, r.Until.UnixMilli()))
 }
 
-// compareRefunds compares the refunds of all payments; those that nobody has asked for have ids of their own in each.
+// compareRefunds compares the refunds of all payments. Automatic refunds have different IDs in the two ledgers.
 func (p *pair) compareRefunds() {
-	var theirs, simulated []string
+	var fromPostgres, simulated []string
 	p.rows(`SELECT r.payment, r.lines, r.amount, r.state FROM ledger.refunds r JOIN ledger.orders o
 		ON o.id = r.order_id WHERE o.event = $1`, func(rows *sql.Rows) error {
 		var payment uuid.UUID
@@ -376,16 +377,16 @@ func (p *pair) compareRefunds() {
 		var amount int64
 		var state string
 		err := rows.Scan(&payment, &lines, &amount, &state)
-		theirs = append(theirs, fmt.Sprint(payment, lines, amount, state == "sent"))
+		fromPostgres = append(fromPostgres, fmt.Sprint(payment, lines, amount, state == "sent"))
 		return err
 	}, int32(p.event))
 	for _, r := range p.sim.refunds {
 		simulated = append(simulated, fmt.Sprint(r.Payment, r.Lines, r.Amount, r.Sent))
 	}
-	slices.Sort(theirs)
+	slices.Sort(fromPostgres)
 	slices.Sort(simulated)
-	p.same("refunds", theirs, simulated)
+	p.assertEqual("refunds", fromPostgres, simulated)
 	for _, id := range p.sim.sortedOrders(func(*Order) bool { return true }) {
-		p.lateRow(p.sim.orders[id])
+		p.compareLateRow(p.sim.orders[id])
 	}
 }

@@ -20,8 +20,7 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// pair is the real ledger and the simulated one, side by side: each step goes to both, and each answer has to be the
-// same.
+// pair applies each step to both the Postgres ledger and the simulated one, and requires equal results.
 type pair struct {
 	*rapid.T
 	db   *ledger.DB
@@ -29,13 +28,13 @@ type pair struct {
 	sim  *Ledger
 
 	ctx      context.Context
-	mostly   sort
+	mostly   stepMix
 	run      int
 	event    stock.EventID
 	segments []owner.SegmentRef
 	engines  map[stock.SegmentNo]*stock.Segment
 	holds    []heldBy
-	wides    []uuid.UUID // holds over several segments
+	wides    []uuid.UUID // multi-segment holds
 	orders   []uuid.UUID
 	grants   []stock.Untaken
 	refs     []Payment
@@ -50,38 +49,38 @@ type heldBy struct {
 	segment stock.SegmentNo
 }
 
-// sort is what a sequence has most of.
-type sort int
+// stepMix selects the kind of step that dominates a sequence.
+type stepMix int
 
 const (
-	allSorts    sort = iota
-	mostlyWide       // holds over several segments
-	mostlyAfter      // refunds, payments that come late, an event that is cancelled
-	mostlyMoves      // between allocations
-	mostlyHalts      // sales are halted and resumed
+	allSorts      stepMix = iota
+	mostlyWide            // multi-segment holds
+	mostlyRefunds         // refunds, late payments and event cancellation
+	mostlyMoves           // allocation moves
+	mostlyHalts           // sales are halted and resumed
 )
 
-// hour is far from any boundary: the two clocks are read one after the other.
+// hour is a time offset large enough to hide the difference between the two ledgers' clock readings.
 const hour = int64(3600_000)
 
 func nowMs() int64 { return time.Now().UnixMilli() }
 
-// TestLedgerEqualsPostgres runs the same random sequences at Postgres, through the ledger package, and at the simulated
-// ledger: sessions, claims, releases, loads, flushes made by real engines, resends, fenced batches, and the life of
-// orders. All answers and, in the end, all rows are equal.
+// TestLedgerEqualsPostgres runs the same random sequences against package ledger on Postgres and against the simulated
+// ledger. They cover sessions, claims, releases, loads, flushes from real engines, resends, fencing and the order life
+// cycle. Every result and all final rows must be equal.
 func TestLedgerEqualsPostgres(t *testing.T) {
 	t.Parallel()
-	equal(t, allSorts, []string{
+	compareLedgers(t, allSorts, []string{
 		"outcome 0", "outcome 10", "outcome 11", "outcome 20", "outcome 21", "outcome 30", "limit 1", "limit 2", "limit 3",
 		"outcome 41", "outcome 50", "outcome 51", "granted", "taken", "fenced", "resent", "claimed", "not claimed",
 		"verdict 0", "verdict 1", "verdict 2", "verdict 3", "verdict 5", "verdict 7", "verdict 8", "issued 0", "loaded",
 	})
 }
 
-// TestWideHoldsEqualPostgres is the same with mostly holds over several segments.
+// TestWideHoldsEqualPostgres is TestLedgerEqualsPostgres with mostly multi-segment holds.
 func TestWideHoldsEqualPostgres(t *testing.T) {
 	t.Parallel()
-	equal(t, mostlyWide, []string{
+	compareLedgers(t, mostlyWide, []string{
 		"outcome 60", "outcome 61", "wide begin 1", "wide begin 2", "wide begin 0", "wide begin -10", "wide begin -11",
 		"wide begin -20", "wide begin -41", "wide begin -100", "wide begin limit 1",
 		"wide begin limit 3", "named", "given back",
@@ -92,11 +91,10 @@ func TestWideHoldsEqualPostgres(t *testing.T) {
 	})
 }
 
-// TestRefundsEqualPostgres is the same with mostly what comes after a sale: refunds, payments that come late, an event
-// that is cancelled.
+// TestRefundsEqualPostgres is TestLedgerEqualsPostgres with mostly refunds, late payments and event cancellation.
 func TestRefundsEqualPostgres(t *testing.T) {
 	t.Parallel()
-	equal(t, mostlyAfter, []string{
+	compareLedgers(t, mostlyRefunds, []string{
 		"refund 0", "refund 1", "refund 2", "refund 3", "refund 4", "refund 5", "refund 6", "sent true", "sent false",
 		"voided true", "voided false", "to unsell", "verdict 15", "adopted 0", "adopted 1", "adopted 2",
 		"adopted 3", "offered true", "offered false", "accepted 0", "accepted 1", "accepted 2", "accepted 3",
@@ -105,20 +103,20 @@ func TestRefundsEqualPostgres(t *testing.T) {
 	})
 }
 
-// fewer runs 40 sequences, when nothing else was asked for: a hundred take a minute on a real server.
-var fewer = sync.OnceFunc(func() {
+// limitSequences lowers the default of -rapid.checks to 40, because 100 sequences take a minute on a real server.
+var limitSequences = sync.OnceFunc(func() {
 	if f := flag.Lookup("rapid.checks"); f.Value.String() == f.DefValue {
 		if err := f.Value.Set("40"); err != nil {
-			panic(err) // it is a number
+			panic(err) // the value is a valid number
 		}
 	}
 })
 
-// roundsMax bounds how often the sequences are drawn again when something rare was not among them.
+// roundsMax limits the rounds of sequences that are run to cover rare cases.
 const roundsMax = 6
 
-// equal runs random sequences at both and wants that something was seen.
-func equal(t *testing.T, mostly sort, musts []string) {
+// compareLedgers runs random sequences against both ledgers, and fails unless they cover every case in musts.
+func compareLedgers(t *testing.T, mostly stepMix, musts []string) {
 	database := ledgertest.Database(t)
 	db, err := ledger.Open(t.Context(), database.DSN, ledger.Options{AllowNoFsync: true})
 	if err != nil {
@@ -130,16 +128,16 @@ func equal(t *testing.T, mostly sort, musts []string) {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { lane.Close() })
-	fewer()
+	limitSequences()
 	run, seen := 0, map[string]int{}
 	check := func(rt *rapid.T) {
 		run++
 		p := &pair{T: rt, db: db, lane: lane, ctx: t.Context(), mostly: mostly, run: run, seen: seen,
 			engines: map[stock.SegmentNo]*stock.Segment{}, sessions: map[string]int64{}}
 		p.begin()
-		if mostly == mostlyAfter {
+		if mostly == mostlyRefunds {
 			for range rapid.IntRange(1, 3).Draw(rt, "orders") {
-				p.bought(rapid.Bool().Draw(rt, "late"))
+				p.buyOrder(rapid.Bool().Draw(rt, "late"))
 			}
 		}
 		for range rapid.IntRange(30, 160).Draw(rt, "steps") {
@@ -166,29 +164,29 @@ func (p *pair) must(err error) {
 	}
 }
 
-func (p *pair) same(what string, theirs, simulated any) {
+func (p *pair) assertEqual(what string, fromPostgres, simulated any) {
 	p.Helper()
-	if a, b := fmt.Sprintf("%+v", theirs), fmt.Sprintf("%+v", simulated); a != b {
+	if a, b := fmt.Sprintf("%+v", fromPostgres), fmt.Sprintf("%+v", simulated); a != b {
 		p.Fatalf("%s:\n  Postgres  %s\n  simulated %s", what, a, b)
 	}
 }
 
-// group is the order in which holds are loaded: live ones, those of sold seats, those of legs.
-func group(h *owner.StoredHold) int {
+// holdLoadOrder returns a hold's sort rank in a loaded segment: live holds, then holds of sold seats, then legs.
+func holdLoadOrder(h *owner.StoredHold) int {
 	if h.Leg {
 		return 9
 	}
 	return int(h.State)
 }
 
-// begin puts an event on sale in both, and gives the simulated ledger the partitions' past.
+// begin puts an event on sale in both ledgers, and copies the existing partition rows to the simulated one.
 func (p *pair) begin() {
 	p.sim = NewLedger(func() int64 { return time.Now().UnixMicro() })
 	chart, err := p.db.ChartInsert(p.ctx, ledger.Chart{UID: uuid.New(), Name: "hall", Body: []byte("{}")})
 	p.must(err)
 	p.must(p.db.SQL().QueryRowContext(p.ctx, `SELECT coalesce(max(id), 0) + 1 FROM ledger.events`).Scan(&p.event))
 	begins := 24 * time.Hour
-	if rapid.IntRange(0, 5).Draw(p.T, "has begun") == 5 { // what is paid late then goes back
+	if rapid.IntRange(0, 5).Draw(p.T, "has begun") == 5 { // late payments are then refunded
 		begins = -time.Hour
 	}
 	e := ledger.Event{
@@ -215,15 +213,15 @@ func (p *pair) begin() {
 				seats = append(seats, ledger.SeatInfo{Seat: stock.NewSeatID(no, i), Label: fmt.Sprintf("%d-%d", no, i)})
 			}
 		}
-		p.past(ref.Part)
+		p.copyPartition(ref.Part)
 	}
-	p.sim.shows[p.event].begins = time.Now().Add(begins).UnixMilli()
+	p.sim.events[p.event].begins = time.Now().Add(begins).UnixMilli()
 	id, err := p.db.EventInsert(p.ctx, e, seats)
 	p.must(err)
-	p.same("event", id, p.event)
+	p.assertEqual("event", id, p.event)
 	for i, ref := range p.segments {
 		if slices.ContainsFunc(p.segments[:i], func(other owner.SegmentRef) bool { return other.Part == ref.Part }) {
-			p.Skip("two segments in one partition: a batch has one work for it, and here each segment is drawn for itself")
+			p.Skip("two segments share a partition, but this test builds one work per segment")
 		}
 	}
 	p.must(p.db.SQL().QueryRowContext(p.ctx, `SELECT coalesce(max(id), 0) FROM ledger.sess`).Scan(&p.sim.lastSess))
@@ -239,8 +237,8 @@ func (p *pair) begin() {
 	p.claim("n1")
 }
 
-// past copies a partition's row, and ends its owner.
-func (p *pair) past(part stock.PartitionID) {
+// copyPartition copies a partition's row to the simulated ledger and ends its owner's session.
+func (p *pair) copyPartition(part stock.PartitionID) {
 	row := p.sim.part(part)
 	var head []byte
 	p.must(p.db.SQL().QueryRowContext(p.ctx,
@@ -257,27 +255,27 @@ func (p *pair) id() uuid.UUID {
 func (p *pair) open(node string) {
 	id, err := p.db.SessionOpen(p.ctx, node, node+":1", node+":2", time.Hour)
 	p.must(err)
-	p.same("session", id, p.sim.SessionOpen(node, uuid.Nil, time.Hour.Microseconds()))
+	p.assertEqual("session", id, p.sim.SessionOpen(node, uuid.Nil, time.Hour.Microseconds()))
 	p.sessions[node] = id
 }
 
 func (p *pair) node() string { return rapid.SampledFrom([]string{"n1", "n2"}).Draw(p.T, "node") }
 
-// step is one of them; rapid draws low numbers more often than high ones.
+// step runs one random step. rapid favours low numbers, so the first cases are the most frequent.
 func (p *pair) step() {
 	switch what := rapid.IntRange(0, 30).Draw(p.T, "what"); {
 	case p.mostly == mostlyHalts && what%3 == 2:
 		p.haltedSteps()
 	case p.mostly == mostlyWide && what < 12:
 		p.wide()
-	case p.mostly == mostlyAfter && what < 20:
-		p.afterAny()
+	case p.mostly == mostlyRefunds && what < 20:
+		p.postSaleStepAny()
 	case what < 10 || p.mostly == mostlyWide && what < 16:
 		p.flush()
 	case what < 11:
 		p.wide()
 	case what < 23:
-		p.sale()
+		p.orderStep()
 	case what < 25:
 		p.resend()
 	case what < 27:
@@ -291,7 +289,7 @@ func (p *pair) step() {
 	}
 }
 
-// session renews, ends, lets run out, or opens anew.
+// session randomly renews, ends, expires or reopens a session.
 func (p *pair) session() {
 	node := p.node()
 	id := p.sessions[node]
@@ -312,7 +310,7 @@ func (p *pair) session() {
 		renewed, alive, err := p.db.Probe(uuid.Nil).RenewSession(p.ctx, last, time.Hour)
 		p.must(err)
 		simulated, simulatedAlive := p.sim.SessionRenew(last, time.Hour.Microseconds())
-		p.same("renewal", []any{renewed, alive}, []any{simulated, simulatedAlive})
+		p.assertEqual("renewal", []any{renewed, alive}, []any{simulated, simulatedAlive})
 	}
 }
 
@@ -325,7 +323,7 @@ func (p *pair) claim(node string) {
 	}
 	claimed, err := p.db.Claim(p.ctx, p.sessions[node], node, parts)
 	p.must(err)
-	p.same("claim", claimed, p.sim.Claim(p.sessions[node], node, parts))
+	p.assertEqual("claim", claimed, p.sim.Claim(p.sessions[node], node, parts))
 	p.seen["claimed"] += len(claimed)
 	p.seen["not claimed"] += len(parts) - len(claimed)
 }
@@ -338,20 +336,20 @@ func (p *pair) release() {
 	p.sim.Release(p.sessions[node], []owner.PartRelease{r})
 }
 
-// load reads a partition's rows in both, and an engine from them.
+// load loads a random partition from both ledgers, compares the rows, and rebuilds its engine.
 func (p *pair) load() { p.loadPart(rapid.SampledFrom(p.segments).Draw(p.T, "segment")) }
 
 func (p *pair) loadPart(ref owner.SegmentRef) {
 	loaded, err := p.db.Load(p.ctx, []stock.PartitionID{ref.Part})
 	p.must(err)
-	var theirs []owner.StoredSegment
+	var fromPostgres []owner.StoredSegment
 	for _, s := range loaded {
 		if s.Event == p.event {
-			theirs = append(theirs, timeless(s))
+			fromPostgres = append(fromPostgres, withoutClockFields(s))
 		}
 	}
 	simulated := p.sim.Load([]stock.PartitionID{ref.Part}, nil)
-	p.same("load", theirs, simulated)
+	p.assertEqual("load", fromPostgres, simulated)
 	for i := range simulated {
 		s := &simulated[i]
 		engine := stock.NewShare(s.Event, s.Segment, s.Home, s.Capacity)
@@ -368,15 +366,15 @@ func (p *pair) loadPart(ref owner.SegmentRef) {
 	p.seen["loaded"]++
 }
 
-// timeless leaves out what each ledger decides by its own clock, and puts holds in one order.
-func timeless(s owner.StoredSegment) owner.StoredSegment {
+// withoutClockFields clears the values that depend on each ledger's own clock, and sorts the holds.
+func withoutClockFields(s owner.StoredSegment) owner.StoredSegment {
 	for i := range s.Holds {
 		if h := &s.Holds[i]; h.State == holdTrying || h.State == holdDropped {
 			h.Deadline, h.MaxExpires = 0, 0
 		}
 	}
 	slices.SortStableFunc(s.Holds, func(a, b owner.StoredHold) int {
-		return cmp.Or(cmp.Compare(group(&a), group(&b)), byID(a.ID, b.ID))
+		return cmp.Or(cmp.Compare(holdLoadOrder(&a), holdLoadOrder(&b)), byID(a.ID, b.ID))
 	})
 	return s
 }

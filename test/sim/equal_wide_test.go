@@ -13,7 +13,7 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// wide takes one step of one hold over several segments in both.
+// wide applies a random step to a multi-segment hold in both ledgers.
 func (p *pair) wide() {
 	if len(p.wides) == 0 || rapid.IntRange(0, 7).Draw(p.T, "new wide") == 0 {
 		p.wides = append(p.wides, stock.NewCoordinatedID(p.segments[0].Part, p.id(), p.id(), "legs"))
@@ -24,7 +24,7 @@ func (p *pair) wide() {
 	now := nowMs()
 	switch what := rapid.IntRange(0, 39).Draw(p.T, "wide step"); {
 	case what < 6 || what > 26:
-		p.wideNatural(id, now)
+		p.advanceWideHold(id, now)
 	case what < 8:
 		p.wideBegin(id)
 	case what < 10:
@@ -33,35 +33,35 @@ func (p *pair) wide() {
 		h := p.sim.holds[id]
 		try := h.try - int32(rapid.IntRange(0, 3).Draw(p.T, "late"))/3
 		overdue := rapid.Bool().Draw(p.T, "overdue")
-		theirs, err := p.db.WideDrop(p.ctx, id, try, overdue, time.UnixMilli(now))
+		fromPostgres, err := p.db.WideDrop(p.ctx, id, try, overdue, time.UnixMilli(now))
 		p.must(err)
-		p.same("wide drop", theirs, p.sim.WideDrop(id, try, overdue))
+		p.assertEqual("wide drop", fromPostgres, p.sim.WideDrop(id, try, overdue))
 	case what < 15:
 		r := p.wideRequest()
-		theirs, err := p.db.WideExtend(p.ctx, id, time.UnixMilli(now+2*hour), r, time.UnixMilli(now))
+		fromPostgres, err := p.db.WideExtend(p.ctx, id, time.UnixMilli(now+2*hour), r, time.UnixMilli(now))
 		p.must(err)
-		p.wideSame("extend", theirs, p.sim.WideExtend(id, now+2*hour, r))
+		p.wideSame("extend", fromPostgres, p.sim.WideExtend(id, now+2*hour, r))
 	case what < 20:
 		p.wideEnd(id, now)
 	case what < 22:
-		theirs, err := p.db.WideFollow(p.ctx, p.wides, time.UnixMilli(now))
+		fromPostgres, err := p.db.WideFollow(p.ctx, p.wides, time.UnixMilli(now))
 		p.must(err)
 		simulated, err := p.sim.wideFollow(p.wides, now)
 		p.must(err)
-		p.same("wide rows", theirs, simulated)
+		p.assertEqual("wide rows", fromPostgres, simulated)
 		lost, err := p.db.WideLost(p.ctx, 1000)
 		p.must(err)
 		lost = slices.DeleteFunc(lost, func(id uuid.UUID) bool { return p.sim.holds[id] == nil })
 		slices.SortFunc(lost, byID)
-		p.same("wide lost", lost, p.sim.WideLost())
+		p.assertEqual("wide lost", lost, p.sim.WideLost())
 	default:
 		p.wideOrder(id, now)
 	}
-	p.wideUntie(id)
+	p.freeLegs(id)
 }
 
-// wideUntie frees what a hold has lost, as the owners of its legs do.
-func (p *pair) wideUntie(id uuid.UUID) {
+// freeLegs frees the legs that a hold no longer needs, as their owners would.
+func (p *pair) freeLegs(id uuid.UUID) {
 	if h := p.sim.holds[id]; h.state == holdDropped || h.state == holdEnded {
 		for _, no := range h.legs {
 			p.flushOne(stock.Command{Kind: stock.KindUnleg, Event: p.event, Segment: no, Hold: id})
@@ -69,8 +69,8 @@ func (p *pair) wideUntie(id uuid.UUID) {
 	}
 }
 
-// wideNatural is the step that brings a hold nearer to a sale.
-func (p *pair) wideNatural(id uuid.UUID, now int64) {
+// advanceWideHold applies the next step towards the sale of a multi-segment hold.
+func (p *pair) advanceWideHold(id uuid.UUID, now int64) {
 	h := p.sim.holds[id]
 	o := p.sim.orders[h.Order]
 	kind := stock.KindPin
@@ -78,8 +78,8 @@ func (p *pair) wideNatural(id uuid.UUID, now int64) {
 	case h.state == holdTrying:
 		p.wideCommit(id, now)
 		return
-	case h.state == holdEnded && p.soldTo(id):
-		p.wideBack(id, o, now)
+	case h.state == holdEnded && p.hasSoldSeat(id):
+		p.failWideCapture(id, o, now)
 		return
 	case h.state != holdHeld:
 		p.wideBegin(id)
@@ -97,13 +97,12 @@ func (p *pair) wideNatural(id uuid.UUID, now int64) {
 		p.flushOne(stock.Command{Kind: kind, Event: p.event, Segment: no, Hold: id, Order: o.ID, Attempt: o.Attempt})
 	}
 	if o.State == steps.Paying {
-		p.paid(o)
+		p.authorize(o)
 	}
 }
 
-// wideBack is a sale that comes to nothing in the end: the bank keeps back what it had promised, and the seats come
-// back, leg by leg or one by one.
-func (p *pair) wideBack(id uuid.UUID, o *Order, now int64) {
+// failWideCapture declines the capture of a multi-segment order, and then releases its seats by leg or individually.
+func (p *pair) failWideCapture(id uuid.UUID, o *Order, now int64) {
 	if o.State == steps.Paid {
 		p.captureFail(o, now)
 		return
@@ -120,21 +119,21 @@ func (p *pair) wideBack(id uuid.UUID, o *Order, now int64) {
 	p.flushOne(cmd)
 }
 
-// paid has the bank say that an order's attempt is paid.
-func (p *pair) paid(o *Order) {
+// authorize applies a provider event that pays the order's current attempt.
+func (p *pair) authorize(o *Order) {
 	for _, pay := range p.refs {
 		if pay.OrderID == o.ID && pay.Attempt == o.Attempt {
-			p.fact(pay)
+			p.randomFact(pay)
 			return
 		}
 	}
 	p.insertPayment(o)
 }
 
-func (p *pair) wideSame(what string, theirs stock.Outcome, simulated int32) {
+func (p *pair) wideSame(what string, fromPostgres stock.Outcome, simulated int32) {
 	p.Helper()
-	p.same("wide "+what, theirs, simulated)
-	p.seen[fmt.Sprint("wide ", what, " ", theirs)]++
+	p.assertEqual("wide "+what, fromPostgres, simulated)
+	p.seen[fmt.Sprint("wide ", what, " ", fromPostgres)]++
 }
 
 func (p *pair) wideRequest() stock.Request {
@@ -162,8 +161,8 @@ func (p *pair) wideBegin(id uuid.UUID) {
 	}
 	code, err := p.db.WideBegin(p.ctx, &w, tryFor, time.UnixMilli(nowMs()))
 	p.must(err)
-	p.same("wide begin", code, p.sim.WideBegin(&w, p.segments[0].Part, tryFor))
-	p.seen[fmt.Sprint("wide begin ", min(max(code, -100), 2))]++ // -100 and less tell which limit is reached
+	p.assertEqual("wide begin", code, p.sim.WideBegin(&w, p.segments[0].Part, tryFor))
+	p.seen[fmt.Sprint("wide begin ", min(max(code, -100), 2))]++ // values up to -100 encode the exceeded limit
 	if dimension, _ := stock.Outcome(-code).Limit(); dimension != 0 {
 		p.seen[fmt.Sprint("wide begin limit ", dimension)]++
 	}
@@ -172,7 +171,7 @@ func (p *pair) wideBegin(id uuid.UUID) {
 	}
 }
 
-// wideSeats are the seats that the hold has, without one perhaps.
+// wideSeats returns the hold's seats, occasionally with one missing.
 func (p *pair) wideSeats(id uuid.UUID) []stock.SeatID {
 	_, rows, _ := p.sim.Hold(id)
 	var seats []stock.SeatID
@@ -186,7 +185,7 @@ func (p *pair) wideSeats(id uuid.UUID) []stock.SeatID {
 }
 
 func (p *pair) wideCommit(id uuid.UUID, now int64) {
-	// First what a coordinator does: its legs, each in a flush of its own.
+	// Take the legs first, one flush each, as a coordinator does.
 	h := p.sim.holds[id]
 	if h.state == holdTrying && rapid.IntRange(0, 3).Draw(p.T, "takes its legs") > 0 {
 		left := h.Quantity
@@ -208,11 +207,11 @@ func (p *pair) wideCommit(id uuid.UUID, now int64) {
 	seats := p.wideSeats(id)
 	r := p.request()
 	r.Key = p.id()
-	theirs, err := p.db.WideCommit(p.ctx, id, try, seats, time.UnixMilli(deadline), time.UnixMilli(now+2*hour),
+	fromPostgres, err := p.db.WideCommit(p.ctx, id, try, seats, time.UnixMilli(deadline), time.UnixMilli(now+2*hour),
 		r, time.UnixMilli(now))
 	p.must(err)
 	code := p.sim.WideCommit(id, try, seats, deadline, now+2*hour, r)
-	p.wideSame("commit", theirs, code)
+	p.wideSame("commit", fromPostgres, code)
 	if code == wideDone && slices.ContainsFunc(h.Quotas, isDocument) {
 		p.seen["named"]++
 	}
@@ -224,11 +223,11 @@ func (p *pair) wideEnd(id uuid.UUID, now int64) {
 		ordered = noID
 	}
 	expire := rapid.Bool().Draw(p.T, "expires")
-	theirs, err := p.db.WideEnd(p.ctx, id, ordered, expire, r, time.UnixMilli(now))
+	fromPostgres, err := p.db.WideEnd(p.ctx, id, ordered, expire, r, time.UnixMilli(now))
 	p.must(err)
 	simulated, err := p.sim.WideEnd(id, ordered, expire, r, now)
 	p.must(err)
-	p.wideSame("end", theirs, simulated)
+	p.wideSame("end", fromPostgres, simulated)
 }
 
 func (p *pair) wideOrder(id uuid.UUID, now int64) {
@@ -248,7 +247,7 @@ func (p *pair) wideOrder(id uuid.UUID, now int64) {
 	}
 }
 
-// flushOne has an engine decide one command, and both commit it under the fence of its partition.
+// flushOne runs one command through an engine and commits it in both ledgers under the partition's current epoch.
 func (p *pair) flushOne(cmd stock.Command) {
 	part := stock.PartitionOf(cmd.Event, cmd.Segment)
 	row := p.sim.part(part)
@@ -266,18 +265,18 @@ func (p *pair) flushOne(cmd stock.Command) {
 		p.seen[fmt.Sprint("outcome ", outcome)]++
 	}
 	p.engines[cmd.Segment].Settle(effect.Op, outcome, now)
-	p.givenBack(effect.Op, outcome)
+	p.countReturnedDocuments(effect.Op, outcome)
 }
 
-// givenBack notes that seats of a leg came back with their documents.
-func (p *pair) givenBack(op *stock.Op, outcome stock.Outcome) {
+// countReturnedDocuments counts, for coverage, the refunds of a leg that release document quotas.
+func (p *pair) countReturnedDocuments(op *stock.Op, outcome stock.Outcome) {
 	if op.Leg && op.Kind == stock.KindRefund && outcome == stock.OutcomeApplied &&
 		slices.ContainsFunc(op.Quotas, isDocument) {
 		p.seen["given back"]++
 	}
 }
 
-// legCommand is what may be asked of a leg, in time or not.
+// legCommand returns a random command for a leg, which may be out of date.
 func (p *pair) legCommand(cmd stock.Command) (stock.Command, bool) {
 	mine := slices.DeleteFunc(slices.Clone(p.wides),
 		func(id uuid.UUID) bool { return !slices.Contains(p.sim.holds[id].legs, cmd.Segment) })

@@ -9,12 +9,12 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// fault is something that goes wrong.
+// fault is a kind of failure that the simulator injects.
 type fault struct {
-	name  string
-	often int  // in how many of ten seeds it happens
-	jumps bool // sets the clock that all go by
-	do    func(w *World)
+	name      string
+	tenths    int  // enabled in this many seeds out of ten
+	setsClock bool // changes the database clock
+	do        func(w *World)
 }
 
 var faults = []fault{
@@ -25,27 +25,27 @@ var faults = []fault{
 	{"database restart", 3, false, (*World).restartDatabase},
 	{"failover", 2, false, (*World).failOver},
 	{"slow commits", 4, false, (*World).slowCommits},
-	{"lost answers", 5, false, (*World).loseAnswers},
-	{"false gossip", 4, false, (*World).lie},
+	{"lost answers", 5, false, (*World).dropResponses},
+	{"false gossip", 4, false, (*World).falsifyGossip},
 	{"database clock", 10, true, (*World).setDatabaseClock},
-	{"twin", 3, false, (*World).twin},
+	{"twin", 3, false, (*World).startDuplicate},
 	{"drain", 4, false, (*World).drain},
-	{"sessions run out", 2, false, (*World).runOut},
+	{"sessions run out", 2, false, (*World).expireSessions},
 }
 
-// disturb makes one fault, and plans the next.
-func (w *World) disturb() {
-	if w.calm || len(w.plan.faults) == 0 {
+// injectFault injects a random fault from the plan and schedules the next one.
+func (w *World) injectFault() {
+	if w.healed || len(w.plan.faults) == 0 {
 		return
 	}
 	f := w.plan.faults[w.rng.IntN(len(w.plan.faults))]
-	w.say("fault", "%s", f.name)
+	w.tracef("fault", "%s", f.name)
 	f.do(w)
-	w.after(w.between(w.plan.every/4, 2*w.plan.every), w.disturb)
+	w.after(w.between(w.plan.every/4, 2*w.plan.every), w.injectFault)
 }
 
-// running is a process that runs and does not stop; nil when there is none.
-func (w *World) running() *process {
+// randomActiveProcess returns a random process that is neither paused nor draining, or nil if there is none.
+func (w *World) randomActiveProcess() *process {
 	all := slices.DeleteFunc(w.alive(), func(p *process) bool { return p.paused || p.leaving })
 	if len(all) == 0 {
 		return nil
@@ -53,31 +53,31 @@ func (w *World) running() *process {
 	return all[w.rng.IntN(len(all))]
 }
 
-// kill ends a process without a goodbye; its node is started again soon, late, or with the calm.
+// kill crashes a random process, and usually restarts its node after a delay.
 func (w *World) kill() {
-	p := w.running()
+	p := w.randomActiveProcess()
 	if p == nil {
 		return
 	}
-	w.some[SawKill]++
+	w.seen[SawKill]++
 	for _, g := range w.ledger.GrantsUntaken() {
-		if p.on[stock.PartitionOf(g.Event, g.From)] > 0 || p.on[stock.PartitionOf(g.Event, g.To)] > 0 {
-			w.some[SawGrantAtKill]++
+		if p.served[stock.PartitionOf(g.Event, g.From)] > 0 || p.served[stock.PartitionOf(g.Event, g.To)] > 0 {
+			w.seen[SawGrantAtKill]++
 		}
 	}
-	w.say(p.name, "is killed")
-	p.end()
+	w.tracef(p.name, "is killed")
+	p.exit()
 	if !w.chance(5) {
 		wait := w.between(20*time.Millisecond, 300*time.Millisecond)
 		if w.chance(3) {
 			wait = w.between(300*time.Millisecond, 2*time.Second)
 		}
-		w.after(wait, func() { w.bootOnce(p.id) })
+		w.after(wait, func() { w.bootIfDown(p.id) })
 	}
 }
 
-// bootOnce starts a node unless a process of it runs.
-func (w *World) bootOnce(id string) {
+// bootIfDown starts a node unless it already has a running process.
+func (w *World) bootIfDown(id string) {
 	for _, p := range w.alive() {
 		if p.id == id {
 			return
@@ -87,43 +87,43 @@ func (w *World) bootOnce(id string) {
 	w.gossip()
 }
 
-// pause stops a process, for shorter or longer than its session lives.
+// pause suspends a random process, in half the cases for longer than the session TTL.
 func (w *World) pause() {
-	p := w.running()
+	p := w.randomActiveProcess()
 	if p == nil {
 		return
 	}
 	wait := w.between(50*time.Millisecond, 800*time.Millisecond)
 	if w.chance(2) {
 		wait = w.between(sessionTTL, 2*sessionTTL)
-		w.some[SawPause]++
+		w.seen[SawPause]++
 	}
 	p.paused = true
-	w.say(p.name, "is paused")
+	w.tracef(p.name, "is paused")
 	w.gossip()
-	w.after(wait, func() { w.goOn(p) })
+	w.after(wait, func() { w.unpause(p) })
 }
 
-func (w *World) goOn(p *process) {
+func (w *World) unpause(p *process) {
 	if p.paused && !p.dead {
-		w.say(p.name, "goes on")
+		w.tracef(p.name, "resumes")
 		p.resume()
 		w.gossip()
 	}
 }
 
 func (w *World) cutDatabase() {
-	if p := w.running(); p != nil && !p.dbCut {
+	if p := w.randomActiveProcess(); p != nil && !p.dbCut {
 		p.dbCut = true
-		w.say(p.name, "is cut from the database")
+		w.tracef(p.name, "is cut from the database")
 		w.after(w.between(50*time.Millisecond, 1500*time.Millisecond), func() { p.dbCut = false })
 	}
 }
 
 func (w *World) cutPeers() {
-	if p := w.running(); p != nil && !p.peerCut {
+	if p := w.randomActiveProcess(); p != nil && !p.peerCut {
 		p.peerCut = true
-		w.say(p.name, "is cut from its peers")
+		w.tracef(p.name, "is cut from its peers")
 		w.gossip()
 		w.after(w.between(100*time.Millisecond, 1500*time.Millisecond), func() {
 			p.peerCut = false
@@ -132,10 +132,10 @@ func (w *World) cutPeers() {
 	}
 }
 
-// restartDatabase stops the server, with its open transactions, and starts it again.
+// restartDatabase restarts the primary, aborting its open transactions.
 func (w *World) restartDatabase() {
 	if s := w.database.primary; !s.stopped {
-		w.some[SawDatabaseRestart]++
+		w.seen[SawDatabaseRestart]++
 		w.replacePrimary(s.ledger, s.timeline)
 	}
 }
@@ -143,21 +143,21 @@ func (w *World) restartDatabase() {
 // failOver promotes a synchronous standby, which has every commit.
 func (w *World) failOver() {
 	if s := w.database.primary; !s.stopped && !w.plan.asynchronous {
-		w.some[SawFailover]++
+		w.seen[SawFailover]++
 		w.replacePrimary(s.ledger, "")
 	}
 }
 
-// replacePrimary stops the primary, and starts a server for l after a while; see newServer for the timeline.
+// replacePrimary stops the primary and, after a delay, starts a server for l. See newServer for the timeline.
 func (w *World) replacePrimary(l *Ledger, timeline string) {
 	d := &w.database
 	old := d.primary
 	old.stop(timeline == "" && w.chance(3))
-	w.say("database", "%s stops", old.name)
+	w.tracef("database", "%s stops", old.name)
 	wait := w.between(0, 200*time.Millisecond)
 	if w.chance(3) {
 		wait = w.between(300*time.Millisecond, 1500*time.Millisecond)
-		w.some[SawDatabaseDown]++
+		w.seen[SawDatabaseDown]++
 	}
 	d.start = func() {
 		if d.primary == old {
@@ -172,88 +172,88 @@ func (w *World) slowCommits() {
 	w.after(w.between(100*time.Millisecond, time.Second), func() { w.database.slow = false })
 }
 
-func (w *World) loseAnswers() {
+func (w *World) dropResponses() {
 	w.database.lose = 2 + w.rng.IntN(12)
 	w.after(w.between(50*time.Millisecond, 600*time.Millisecond), func() { w.database.lose = 0 })
 }
 
-// lie tells a process of members who are not there, or not of some who are.
-func (w *World) lie() {
-	p := w.running()
+// falsifyGossip temporarily gives a process a random, incorrect membership view.
+func (w *World) falsifyGossip() {
+	p := w.randomActiveProcess()
 	if p == nil {
 		return
 	}
-	w.some[SawFalseGossip]++
+	w.seen[SawFalseGossip]++
 	members := []string{p.id}
 	for _, id := range []string{"n1", "n2", "n3", "n4", "n9"} {
 		if w.chance(2) && id != p.id {
 			members = append(members, id)
 		}
 	}
-	p.learn(members)
-	w.after(w.between(20*time.Millisecond, 900*time.Millisecond), func() { p.learn(w.members(p)) })
+	p.setMembers(members)
+	w.after(w.between(20*time.Millisecond, 900*time.Millisecond), func() { p.setMembers(w.members(p)) })
 }
 
-// setDatabaseClock lets the database's time jump, and back later or not. Sessions end early then, or late.
+// setDatabaseClock steps the database clock, and sometimes restores it later. Sessions then expire early or late.
 func (w *World) setDatabaseClock() {
-	w.some[SawDatabaseJump]++
+	w.seen[SawDatabaseJump]++
 	w.database.jump = w.between(-2*time.Second, 3*time.Second)
-	w.say("database", "has its clock set, it is off by %v", w.database.jump)
+	w.tracef("database", "clock is now off by %v", w.database.jump)
 	if w.chance(2) {
 		w.after(w.between(100*time.Millisecond, time.Second), func() { w.database.jump = 0 })
 	}
 }
 
-// twin starts a second process of a node while the first runs.
-func (w *World) twin() {
-	p := w.running()
+// startDuplicate starts a second process with the node ID of a running one, and kills it later.
+func (w *World) startDuplicate() {
+	p := w.randomActiveProcess()
 	if p == nil || len(w.alive()) > 5 {
 		return
 	}
-	w.some[SawTwin]++
+	w.seen[SawTwin]++
 	q := w.boot(p.id)
 	w.gossip()
 	w.after(w.between(200*time.Millisecond, 1500*time.Millisecond), func() {
-		if !q.dead && !w.calm {
-			w.say(q.name, "is killed: it was a twin")
-			q.end()
+		if !q.dead && !w.healed {
+			w.tracef(q.name, "is killed: it was a duplicate")
+			q.exit()
 		}
 	})
 }
 
-// drain lets a process leave: it says goodbye, hands everything off and stops; then its node is started again.
+// drain shuts a random process down gracefully, handing over its partitions, and then restarts its node.
 func (w *World) drain() {
-	p := w.running()
+	p := w.randomActiveProcess()
 	if p == nil {
 		return
 	}
-	w.say(p.name, "drains")
+	w.tracef(p.name, "drains")
 	p.leaving = true
 	w.gossip()
-	p.give(owner.Drain{})
+	p.step(owner.Drain{})
 	w.after(w.between(300*time.Millisecond, 1500*time.Millisecond), func() {
-		// Its grace is over. A draining process opens no session, so after a loss it may never pass the barrier.
-		if !p.dead && (!w.calm || w.loss.diverged) {
-			p.end()
+		// The grace period is over. A draining process opens no session, so after a loss it may never pass the barrier.
+		if !p.dead && (!w.healed || w.loss.diverged) {
+			p.exit()
 		}
-		w.bootOnce(p.id)
+		w.bootIfDown(p.id)
 	})
 }
 
-// runOut ends sessions early, as after a restore, or by the hand of an operator.
-func (w *World) runOut() {
+// expireSessions expires a random half of the sessions early, as a restore or an operator would.
+func (w *World) expireSessions() {
 	for _, id := range slices.Sorted(maps.Keys(w.ledger.sessions)) {
 		if s := w.ledger.sessions[id]; w.chance(2) {
 			s.expires = min(s.expires, w.clock())
 		}
 	}
-	w.some[SawSessionOver]++
+	w.seen[SawSessionOver]++
 }
 
-// heal ends all faults: from here on everything has to come right by itself.
+// heal ends all faults. From then on the cluster must recover without help.
 func (w *World) heal() {
-	w.calm = true
-	w.say("fault", "all faults end")
+	w.healed = true
+	w.tracef("fault", "all faults end")
 	w.database.slow, w.database.lose, w.database.jump, w.database.copyAtSale = false, 0, 0, false
 	w.database.congested = false
 	if w.database.primary.stopped {
@@ -267,16 +267,16 @@ func (w *World) heal() {
 	for _, p := range w.alive() {
 		p.dbCut, p.peerCut = false, false
 		if newest[p.id] != p {
-			p.end()
+			p.exit()
 			continue
 		}
-		w.goOn(p)
+		w.unpause(p)
 	}
 	if len(slices.DeleteFunc(w.alive(), func(p *process) bool { return p.leaving })) == 0 {
 		w.boot("n5")
 	}
 	for _, p := range w.alive() {
-		w.after(time.Millisecond, func() { p.learn(w.members(p)) })
-		w.after(400*time.Millisecond, func() { p.learn(w.members(p)) }) // what was under way has come
+		w.after(time.Millisecond, func() { p.setMembers(w.members(p)) })
+		w.after(400*time.Millisecond, func() { p.setMembers(w.members(p)) }) // override gossip that was still in flight
 	}
 }

@@ -49,17 +49,17 @@ func (w *World) copyLedger() {
 		w.replacePrimary(w.ledger, "")
 		return
 	}
-	w.say("database", "the copy receives no further commits")
+	w.tracef("database", "the copy receives no further commits")
 	l := w.loss.branch(w.ledger)
 	lag := w.between(0, []time.Duration{0, 30 * time.Millisecond, 700 * time.Millisecond}[w.rng.IntN(3)])
 	w.database.congested = w.chance(2)
 	w.after(lag, func() { w.promote(l) })
 }
 
-// promote makes a copy of the ledger the primary's.
+// promote makes a copy of the ledger the primary.
 func (w *World) promote(l *Ledger) {
 	d := &w.database
-	if w.calm {
+	if w.healed {
 		return
 	}
 	if d.primary.stopped {
@@ -72,13 +72,13 @@ func (w *World) promote(l *Ledger) {
 	case twoPrimaries:
 		w.splitPrimary(l)
 	case diskSnapshot:
-		w.some[SawSnapshot]++
+		w.seen[SawSnapshot]++
 		w.replacePrimary(l, d.primary.timeline)
 	default:
-		w.some[SawLaggingStandby]++
+		w.seen[SawLaggingStandby]++
 		w.replacePrimary(l, "")
 	}
-	// The failure that takes the server often takes nodes with it, or their network.
+	// A server failure often coincides with node crashes or network partitions.
 	for range w.rng.IntN(3) {
 		[]func(){w.kill, w.kill, w.cutDatabase, w.cutPeers}[w.rng.IntN(4)]()
 	}
@@ -86,14 +86,14 @@ func (w *World) promote(l *Ledger) {
 
 // splitPrimary starts a second primary. Each node's new connections reach it always, sometimes or rarely.
 func (w *World) splitPrimary(l *Ledger) {
-	w.some[SawTwoPrimaries]++
+	w.seen[SawTwoPrimaries]++
 	d := &w.database
 	d.former, d.toPrimary = d.primary, map[string]int{}
 	w.setPrimary(w.newServer(l, ""))
 	for _, p := range w.procs {
 		d.toPrimary[p.id] = []int{1, 2, 20}[w.rng.IntN(3)]
 	}
-	if p := w.running(); p != nil {
+	if p := w.randomActiveProcess(); p != nil {
 		d.toPrimary[p.id] = 1
 		p.resetConnections(p.conn, "a connection broke")
 	}
@@ -109,13 +109,13 @@ func (w *World) stopSecondPrimary() {
 	if !keep.stopped && w.chance(2) {
 		keep, stop = stop, keep
 	}
-	w.say("operator", "stops %s", stop.name)
+	w.tracef("operator", "stops %s", stop.name)
 	stop.stop(w.chance(3))
 	d.former = nil
 	w.setPrimary(keep)
 }
 
-// operatorEvery is how often the operator looks for a halt, and how often the recovery looks for reports.
+// operatorEvery is the interval at which the operator polls for a halt and for the nodes' reports.
 const operatorEvery = 100 * time.Millisecond
 
 // operate follows the runbook when sales are halted, usually once the other faults have ended.
@@ -127,13 +127,13 @@ func (w *World) operate() {
 	case !halted:
 		d.recoverAt = 0
 	case d.recoverAt == 0:
-		if w.calm || w.chance(3) {
+		if w.healed || w.chance(3) {
 			w.stopSecondPrimary()
 			// Nodes reconnect during a grace period. Without one, H4 depends on the wait for their reports alone.
 			d.recoverAt = w.now + time.Duration(w.seed%2)*sessionTTL
 		}
-	case w.now >= d.recoverAt && !d.primary.stopped && (w.ledger.allReported() || w.wrong == RecoveryWithoutReports):
-		w.say("operator", "runs stockd restored --lost")
+	case w.now >= d.recoverAt && !d.primary.stopped && (w.ledger.allReported() || w.mutant == RecoveryWithoutReports):
+		w.tracef("operator", "runs stockd restored --lost")
 		w.loss.recovering()
 		w.ledger.recoverLoss()
 		w.retryLostPayments(8)
@@ -143,7 +143,7 @@ func (w *World) operate() {
 // retryLostPayments lets the buyers of quarantined seats retry their payments, some of whose holds have survived.
 func (w *World) retryLostPayments(times int) {
 	for _, q := range w.ledger.quarantine {
-		if p := w.anybody(); p != nil {
+		if p := w.randomProcess(); p != nil {
 			p.deliver(func() { p.startPayment(q.order) })
 		}
 	}
@@ -172,7 +172,7 @@ func (w *World) endAfterLoss() {
 		}
 		return len(w.fails) == 0
 	}
-	c := &client{w: w, no: len(w.clients), stubborn: true}
+	c := &client{w: w, no: len(w.clients), keepsRetrying: true}
 	pending := map[seatKey]bool{}
 	if !await(w.loss.unresolved) {
 		return
@@ -184,27 +184,27 @@ func (w *World) endAfterLoss() {
 		if len(pending) > 0 {
 			return "a free seat cannot be held"
 		}
-		return w.check.idle()
+		return w.check.pendingProcessWork()
 	}) {
-		w.check.sameAsLedger()
+		w.check.checkMemory()
 	}
 }
 
-// holdFreeSeats requests each free seat of a segment that is in quarantine, and one other. It keeps the other seat in
-// pending, and retries, until the ledger shows that the seat was taken. In an area it requests one unit.
+// holdFreeSeats requests every free, quarantined seat of a segment, and one free seat that is not quarantined. That
+// seat stays in pending and is retried until the ledger shows it as taken. In an area, it requests one unit.
 func (c *client) holdFreeSeats(s *segmentRow, pending map[seatKey]bool) {
 	w := c.w
-	hold := func(ask stock.Ask, then func(told, time.Duration)) {
+	hold := func(ask stock.Ask, then func(response, time.Duration)) {
 		cmd := stock.Command{Kind: stock.KindHold, Event: s.ref.Event, Segment: s.ref.Segment, Request: c.request(),
 			Ask: ask, TTL: holdTTL, MaxTTL: holdMaxTTL}
-		c.once(cmd, then)
+		c.sendOnce(cmd, then)
 	}
 	// A flush makes an owner notice that its claim was lost.
 	release := stock.Command{Kind: stock.KindRelease, Event: s.ref.Event, Segment: s.ref.Segment, Request: c.request()}
 	release.Hold = stock.NewCoordinatedID(s.ref.Part, release.Request.Scope, release.Request.Key, "hold")
-	c.send(release, func(told, time.Duration) {})
+	c.send(release, func(response, time.Duration) {})
 	if s.area {
-		hold(stock.Ask{Quantity: 1}, func(told, time.Duration) {})
+		hold(stock.Ask{Quantity: 1}, func(response, time.Duration) {})
 		return
 	}
 	requested := false
@@ -212,19 +212,19 @@ func (c *client) holdFreeSeats(s *segmentRow, pending map[seatKey]bool) {
 		seat := s.seats[i]
 		key, ver := seatKey{s.ref.Event, seat.Seat}, seat.Ver
 		ask := stock.Ask{Seats: []stock.SeatAsk{{Seat: seat.Seat}}, Orphans: stock.OrphansAllow}
-		var retry func(told, time.Duration)
-		retry = func(told, time.Duration) {
+		var retry func(response, time.Duration)
+		retry = func(response, time.Duration) {
 			if seat.Ver > ver {
-				w.some[SawHoldAfterLoss]++
+				w.seen[SawHoldAfterLoss]++
 				delete(pending, key)
 				return
 			}
-			w.after(hopPause, func() { hold(ask, retry) })
+			w.after(routeRetryDelay, func() { hold(ask, retry) })
 		}
 		switch {
 		case seat.State != stock.Available:
 		case w.ledger.withheld(key):
-			hold(ask, func(told, time.Duration) {})
+			hold(ask, func(response, time.Duration) {})
 		case !requested:
 			requested, pending[key] = true, true
 			hold(ask, retry)

@@ -27,10 +27,10 @@ func (p *process) observeLedger(s *snapshot, server *server) {
 	p.view = next
 	newGeneration := last.server != nil && last.generation != next.generation
 	if newGeneration || last.server != nil && (next.halted || last.server.timeline != server.timeline) {
-		if p.w.wrong != EvidenceAfterReload {
+		if p.w.mutant != EvidenceAfterReload {
 			p.evidence.add(p.core.Sales())
 		}
-		p.give(owner.Reset{Cause: "the ledger has changed"})
+		p.step(owner.Reset{Cause: "the ledger has changed"})
 	}
 	if s.Halted || newGeneration {
 		p.evidence.reportDue = true
@@ -49,7 +49,7 @@ func leadsToSale(kind stock.Kind) bool {
 // stockd/node/evidence.go.
 type evidence struct {
 	sales     []stock.Sale
-	version   int // grows with each change
+	version   int // incremented on each change
 	reportDue bool
 	reporting bool
 }
@@ -61,7 +61,7 @@ func (e *evidence) add(sales []stock.Sale) {
 
 // protectEvidence copies the sales that an input is about to discard, unless the ledger is known to have them.
 func (p *process) protectEvidence(in owner.Input) {
-	if p.w.wrong == EvidenceUnprotected {
+	if p.w.mutant == EvidenceUnprotected {
 		return
 	}
 	var dropped []owner.PartEpoch
@@ -96,7 +96,7 @@ func (p *process) reportEvidence() {
 	}
 	e.reporting = true
 	version, sales := e.version, slices.Clone(e.sales)
-	p.query(func() { p.w.some[SawEvidence] += p.w.ledger.storeEvidence(p.id, sales) }, func(ok bool) {
+	p.query(func() { p.w.seen[SawEvidence] += p.w.ledger.storeEvidence(p.id, sales) }, func(ok bool) {
 		wait := evidenceRetry
 		if ok {
 			wait, e.reportDue = 0, e.version != version

@@ -16,24 +16,24 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// Ledger is the ledger in memory: slow, obvious, and proven equal to the real one by a test. Each method is one
-// transaction, and takes effect at once; that the real ones do as much under concurrency is tested at Postgres.
+// Ledger is a simple in-memory model of the Postgres ledger; a differential test checks that the two agree. Each method
+// is one atomic transaction. Package ledger tests that the real ones are equally atomic under concurrency.
 type Ledger struct {
-	// Clock is the database's own time, Unix microseconds. Required.
+	// Clock returns the database time in Unix microseconds. It is required.
 	Clock func() int64
-	// Digest is the digest of a work, which goes into the hash chain. Nil: a sum of the work's printed form.
+	// Digest returns the digest of one work of a batch, for the hash chain. If it is nil, a simplified encoding is used.
 	Digest func(b *owner.Batch, work int) []byte
 
-	// OrphanGrace is how long a payment that we do not know is left alone, ms: it may be told of before it was written
-	// down. 30 s in the real one.
+	// OrphanGrace is the delay in milliseconds before an unknown payment is reversed, because its webhook may arrive
+	// before its row is inserted. The real ledger uses 30 s.
 	OrphanGrace int64
-	// LateLooks is how long seats are looked for when an order is paid late, and LateAccepts how long those that were
-	// accepted may take, ms. 2 and 10 minutes in the real one.
+	// LateLooks is the time allowed to find seats for a late payment, and LateAccepts the time allowed to complete an
+	// accepted offer, both in milliseconds. The real ledger uses 2 and 10 minutes.
 	LateLooks, LateAccepts int64
-	// Moved hears of each step of an order. May be nil.
+	// Moved, if not nil, is called after each order state transition.
 	Moved func(o *Order, from steps.State, event string)
 
-	wrong Mutant
+	mutant Mutant
 
 	sessions map[int64]*sessionRow
 	lastSess int64
@@ -45,14 +45,14 @@ type Ledger struct {
 	batches  map[batchKey]*batchRow
 	orders   map[uuid.UUID]*Order
 	payments map[uuid.UUID]*Payment
-	byRef    map[string]uuid.UUID // payments
-	facts    map[string]int16     // what became of what a provider told, by its id
-	outbox   map[string]*Job      // by dedup
+	byRef    map[string]uuid.UUID // payment IDs by provider reference
+	facts    map[string]int16     // result of each provider event, by its ID
+	outbox   map[string]*Job      // by deduplication key
 	refunds  map[uuid.UUID]*Refund
 	lates    map[uuid.UUID]*steps.LatePayment // by payment
-	shows    map[stock.EventID]*show
-	soldOf   map[uuid.UUID][]stock.SeatID // of each hold, also when the sale has ended
-	returns  uint64                       // refunds that nobody has asked for
+	events   map[stock.EventID]*eventRow
+	soldOf   map[uuid.UUID][]stock.SeatID // seats ever sold, by hold, including refunded ones
+	returns  uint64                       // number of automatic refunds
 	grants   map[uuid.UUID]*grantRow
 	jobs     int
 	moves    []*moveRow
@@ -62,14 +62,14 @@ type Ledger struct {
 	evidence   []evidenceKey
 	reports    map[string]int64 // the generation of each node's last report
 	quarantine []evidenceKey    // numbered seats only
-	deferred   []Fact           // stored during a halt
+	deferred   []Fact           // provider events stored during a halt
 
-	branch int       // of its new commits
-	log    knowledge // the last commit that it has of each branch
+	branch int       // the branch that new commits belong to
+	log    knowledge // the last commit of each branch
 
-	over     map[stock.EventID]bool    // events that are over
-	flushing map[stock.PartitionID]int // partitions whose row is locked by a flush on its way
-	locked   map[uuid.UUID]int         // orders whose row is locked by a transaction on its way
+	over     map[stock.EventID]bool    // past events
+	flushing map[stock.PartitionID]int // partition rows locked by a flush in flight
+	locked   map[uuid.UUID]int         // order rows locked by an open transaction
 }
 
 type segmentKey struct {
@@ -100,7 +100,7 @@ type sessionRow struct {
 
 type partRow struct {
 	session, epoch, seq int64
-	released            int64 // the epoch at whose end it was handed off
+	released            int64 // the last epoch that ended in a handover
 	head                [32]byte
 	owners              map[int64]int64 // the session of each epoch
 }
@@ -109,9 +109,9 @@ type segmentRow struct {
 	ref                          owner.SegmentRef
 	area                         bool
 	home                         stock.SegmentNo
-	opened                       int32                      // what it was put on sale with
-	added                        int32                      // by how much its area's capacity was changed
-	places                       map[stock.Allocation]int32 // of an area: what named allocations have
+	opened                       int32                      // initial capacity
+	added                        int32                      // net capacity added by resizing
+	places                       map[stock.Allocation]int32 // area units in each named allocation
 	capacity, held, paying, sold int32
 	seats                        map[int32]*seatRow
 	live                         map[uuid.UUID]*holdRow
@@ -119,7 +119,7 @@ type segmentRow struct {
 
 type seatRow struct {
 	stock.SeatRow
-	sold *saleRow // the live sale
+	sold *saleRow // the current sale, or nil
 }
 
 type saleRow struct {
@@ -137,21 +137,21 @@ const (
 )
 
 type holdRow struct {
-	stock.HoldRow // Deadline as the row has it
+	stock.HoldRow // Deadline is the stored value
 	segment       segmentKey
 	part          stock.PartitionID
 	state         stock.HoldState
-	remaining     int64 // ms, written at a hand-off; negative: none
+	remaining     int64 // TTL in ms saved at a handover; negative if none
 
-	legs  []stock.SegmentNo // of a hold over several segments; its segment's number is 0
+	legs  []stock.SegmentNo // segments of a multi-segment hold, whose segment.no is 0
 	try   int32
-	until int64 // while it is being tried: from when on anybody may drop it, Unix µs
+	until int64 // when the current try times out and may be dropped, Unix µs
 }
 
 func (h *holdRow) wide() bool { return len(h.legs) > 0 }
 
-// counts is whether the whole of the hold counts against limits.
-func (h *holdRow) counts() bool { return h.state == holdHeld || h.state == holdTrying }
+// countsTowardLimits reports whether the hold's full quantity counts against purchase limits.
+func (h *holdRow) countsTowardLimits() bool { return h.state == holdHeld || h.state == holdTrying }
 
 type keyRow struct {
 	fingerprint uuid.UUID
@@ -161,7 +161,7 @@ type keyRow struct {
 	kind        stock.Kind
 	hold, order uuid.UUID
 	refused     stock.Code
-	outcome     stock.Outcome // with seq 0: what it was refused with
+	outcome     stock.Outcome // the rejection, if seq is 0
 }
 
 type batchRow struct {
@@ -173,25 +173,26 @@ type batchRow struct {
 	at       commit
 }
 
-// NewLedger makes an empty ledger.
+// NewLedger returns an empty ledger that reads the time from clock.
 func NewLedger(clock func() int64) *Ledger {
 	return &Ledger{
-		Clock: clock, OrphanGrace: 30_000, LateLooks: lateLooks, LateAccepts: lateAccepts, sessions: map[int64]*sessionRow{},
-		parts: map[stock.PartitionID]*partRow{}, segments: map[segmentKey]*segmentRow{},
+		Clock: clock, OrphanGrace: 30_000, LateLooks: lateSearchMs, LateAccepts: lateAcceptMs,
+		sessions: map[int64]*sessionRow{},
+		parts:    map[stock.PartitionID]*partRow{}, segments: map[segmentKey]*segmentRow{},
 		holds: map[uuid.UUID]*holdRow{}, quota: map[quotaKey]int32{}, keys: map[requestKey]keyRow{},
 		batches: map[batchKey]*batchRow{},
 		orders:  map[uuid.UUID]*Order{}, payments: map[uuid.UUID]*Payment{},
 		byRef: map[string]uuid.UUID{}, facts: map[string]int16{},
 		outbox: map[string]*Job{}, refunds: map[uuid.UUID]*Refund{}, lates: map[uuid.UUID]*steps.LatePayment{},
-		shows: map[stock.EventID]*show{}, soldOf: map[uuid.UUID][]stock.SeatID{}, grants: map[uuid.UUID]*grantRow{},
+		events: map[stock.EventID]*eventRow{}, soldOf: map[uuid.UUID][]stock.SeatID{}, grants: map[uuid.UUID]*grantRow{},
 		over: map[stock.EventID]bool{}, flushing: map[stock.PartitionID]int{}, locked: map[uuid.UUID]int{},
 		identity: identity{generation: 1}, journal: map[movement]bool{},
 		reports: map[string]int64{},
 	}
 }
 
-// AddSegment puts a segment on sale; places is the number of seats, or of an area the segment's share; home is the
-// area's first segment.
+// AddSegment puts a segment on sale. places is the number of seats or, for an area, the units of this shard. home is
+// the area's primary segment.
 func (l *Ledger) AddSegment(ref owner.SegmentRef, home stock.SegmentNo, area bool, places int32) {
 	s := &segmentRow{ref: ref, home: home, area: area, opened: places, capacity: places, seats: map[int32]*seatRow{},
 		live: map[uuid.UUID]*holdRow{}, places: map[stock.Allocation]int32{}}
@@ -201,8 +202,8 @@ func (l *Ledger) AddSegment(ref owner.SegmentRef, home stock.SegmentNo, area boo
 		}
 	}
 	l.segments[segmentKey{ref.Event, ref.Segment}] = s
-	if l.shows[ref.Event] == nil {
-		l.shows[ref.Event] = &show{begins: math.MaxInt64}
+	if l.events[ref.Event] == nil {
+		l.events[ref.Event] = &eventRow{begins: math.MaxInt64}
 	}
 }
 
@@ -215,15 +216,15 @@ func (l *Ledger) part(p stock.PartitionID) *partRow {
 	return row
 }
 
-// SessionOpen opens a session that lives for ttl µs.
+// SessionOpen opens a session that expires after ttl microseconds, and returns its ID.
 func (l *Ledger) SessionOpen(node string, run uuid.UUID, ttl int64) int64 {
 	l.lastSess++
 	l.sessions[l.lastSess] = &sessionRow{node: node, run: run, expires: l.Clock() + ttl}
 	return l.lastSess
 }
 
-// SessionRenew writes a session's row, and extends the session if it is still alive. It returns the zero Session, and
-// writes nothing, if the row is missing or lacks a renewal of last.
+// SessionRenew writes a session's row, and extends the session if it is still alive. It writes nothing and returns the
+// zero Session if the row is missing or has fewer renewals than last.
 func (l *Ledger) SessionRenew(last witness.Session, ttl int64) (renewed witness.Session, alive bool) {
 	s := l.sessions[last.ID]
 	if s == nil || s.run != last.Run || s.renewals < last.Renewals {
@@ -236,7 +237,7 @@ func (l *Ledger) SessionRenew(last witness.Session, ttl int64) (renewed witness.
 	return witness.Session{ID: last.ID, Run: s.run, Renewals: s.renewals}, alive
 }
 
-// SessionEnd ends a session of a run.
+// SessionEnd ends a session if it belongs to the given run.
 func (l *Ledger) SessionEnd(id int64, run uuid.UUID) {
 	if s := l.sessions[id]; s != nil && s.run == run {
 		s.dead = true
@@ -248,8 +249,8 @@ func (l *Ledger) live(id int64) bool {
 	return s != nil && !s.dead && s.expires > l.Clock()
 }
 
-// Claim takes the partitions that are free, whose session is over, or that the caller's node has. One that a flush is
-// writing is left out.
+// Claim assigns to session those partitions that are unowned, have an expired session, or already belong to node. It
+// skips partitions that a flush has locked.
 func (l *Ledger) Claim(session int64, node string, parts []stock.PartitionID) []owner.Claim {
 	if !l.live(session) {
 		return nil
@@ -272,7 +273,7 @@ func (l *Ledger) Claim(session int64, node string, parts []stock.PartitionID) []
 	return got
 }
 
-// Release gives partitions up and writes what is left of their holds.
+// Release gives up partitions and stores the remaining TTL of their holds.
 func (l *Ledger) Release(session int64, parts []owner.PartRelease) {
 	released := map[stock.PartitionID]bool{}
 	for _, r := range parts {
@@ -290,8 +291,8 @@ func (l *Ledger) Release(session int64, parts []owner.PartRelease) {
 	}
 }
 
-// Load reads the segments of partitions, without those of events that are over unless something of them is held; with
-// only, these and no others.
+// Load returns the segments of the given partitions, omitting past events unless they have held or pinned seats. If
+// only is not nil, it selects the segments instead.
 func (l *Ledger) Load(parts []stock.PartitionID, only []owner.SegmentRef) []owner.StoredSegment {
 	var loaded []owner.StoredSegment
 	for _, s := range l.sortedSegments() {
@@ -358,7 +359,7 @@ func loadedHold(h *holdRow) owner.StoredHold {
 
 func byID(a, b uuid.UUID) int { return bytes.Compare(a[:], b[:]) }
 
-// Hold reads a hold's row and the state of its seats; not found when there never was one.
+// Hold returns a hold's row and its seats. found is false if the hold never existed.
 func (l *Ledger) Hold(id uuid.UUID) (row owner.StoredHold, seats []stock.SeatRow, found bool) {
 	h := l.holds[id]
 	if h == nil {
@@ -375,23 +376,25 @@ func (l *Ledger) Hold(id uuid.UUID) (row owner.StoredHold, seats []stock.SeatRow
 	return loadedHold(h), seats, true
 }
 
-// Replayed is what became of a request that was applied before.
+// Replayed returns the stored outcome of the request with the given idempotency key.
 func (l *Ledger) Replayed(scope, key uuid.UUID) (row keyRow, outcome stock.Outcome, found bool) {
 	row, found = l.keys[requestKey{scope, key}]
-	if !found || row.seq == 0 { // written with the row of a hold over several segments
+	if !found || row.seq == 0 { // written by a multi-segment hold, outside any flush
 		return row, row.outcome, found
 	}
 	return row, l.batches[batchKey{row.part, row.seq}].outcomes[row.row], true
 }
 
-// Constraint is the last line of the ledger: it refuses a call as a whole. It never fires unless something is broken.
-type Constraint struct{ Text string }
+// ConstraintError is the violation of a database constraint. It fails the whole call and always indicates a bug.
+type ConstraintError struct{ Text string }
 
-func (c *Constraint) Error() string { return c.Text }
+func (c *ConstraintError) Error() string { return c.Text }
 
-func broken(format string, args ...any) error { return &Constraint{fmt.Sprintf(format, args...)} }
+func constraintError(format string, args ...any) error {
+	return &ConstraintError{fmt.Sprintf(format, args...)}
+}
 
-// allows is what an order's state permits to be done with its seats.
+// allows reports whether the order's state permits op on its seats.
 func (l *Ledger) allows(op *stock.Op, o *Order) bool {
 	if o == nil || o.Hold != op.Hold {
 		return false
@@ -400,18 +403,18 @@ func (l *Ledger) allows(op *stock.Op, o *Order) bool {
 		o.State == steps.Refunding || o.State == steps.Refunded
 	switch op.Kind {
 	case stock.KindPin:
-		return o.State == steps.Paying && (o.Attempt == op.Attempt || l.wrong == PinWithoutAttempt) ||
-			l.wrong == PinWithoutAttempt && o.State == steps.PendingPayment
+		return o.State == steps.Paying && (o.Attempt == op.Attempt || l.mutant == PinWithoutAttempt) ||
+			l.mutant == PinWithoutAttempt && o.State == steps.PendingPayment
 	case stock.KindUnpin:
-		return l.wrong == UnpinWithoutOrderCheck ||
+		return l.mutant == UnpinWithoutOrderCheck ||
 			(o.Attempt > op.Attempt || o.Attempt == op.Attempt && (o.State == steps.PendingPayment || ended)) &&
 				(!op.Free || ended)
 	case stock.KindSell:
-		return l.wrong == SellWithoutOrderCheck || (o.State == steps.Paid || o.State == steps.Issued) &&
+		return l.mutant == SellWithoutOrderCheck || (o.State == steps.Paid || o.State == steps.Issued) &&
 			o.Attempt == op.Attempt
-	case stock.KindRefund: // a line that has ended stays so
+	case stock.KindRefund: // a refunded line stays refunded
 		for _, m := range op.Moves {
-			if o.State != steps.Cancelled && !o.endedSeat(m.Seat) && l.wrong != UnsellWithoutLine {
+			if o.State != steps.Cancelled && !o.endedSeat(m.Seat) && l.mutant != UnsellWithoutLine {
 				return false
 			}
 		}

@@ -15,13 +15,13 @@ import (
 
 var noID uuid.UUID
 
-// flush is one call of the flush function: what is asked, and what becomes of it.
+// flush holds the input and the intermediate results of one Flush call.
 type flush struct {
 	*Ledger
 	batch  *owner.Batch
-	status []int8 // of each work: 0 fenced, 1 applied, 2 applied before
+	status []int8 // per work: 0 fenced, 1 applied, 2 applied before
 	ops    []flushOp
-	out    []stock.Outcome // of each operation
+	out    []stock.Outcome // per operation
 }
 
 type flushOp struct {
@@ -29,14 +29,14 @@ type flushOp struct {
 	work, row int
 }
 
-// FlushResult is what became of a batch. Moved says that anything was written now.
+// FlushResult is the outcome of each work in a batch. Resent marks the works that had been applied before.
 type FlushResult struct {
 	Works  []owner.WorkResult
 	Resent []bool
 }
 
-// Fits is whether each work of the batch would pass the fence now.
-func (l *Ledger) Fits(b *owner.Batch) []bool {
+// PassesFence reports, for each work of the batch, whether its session, epoch and sequence number are current.
+func (l *Ledger) PassesFence(b *owner.Batch) []bool {
 	fits := make([]bool, len(b.Works))
 	for i := range b.Works {
 		w := &b.Works[i]
@@ -46,11 +46,12 @@ func (l *Ledger) Fits(b *owner.Batch) []bool {
 	return fits
 }
 
-// Flush commits a batch, step by step as the function does: fence, requests, holds, orders, limits, rows, grants,
-// counters, seats, sales, orders, chain.
-func (l *Ledger) Flush(b *owner.Batch) (FlushResult, error) { return l.flushFenced(b, l.Fits(b)) }
+// Flush commits a batch, with the same steps in the same order as the SQL flush function.
+func (l *Ledger) Flush(b *owner.Batch) (FlushResult, error) {
+	return l.flushFenced(b, l.PassesFence(b))
+}
 
-// flushFenced is Flush with the fence's answer, which a mutant reads too early.
+// flushFenced is Flush with a precomputed fencing result, so that a mutant can supply a stale one.
 func (l *Ledger) flushFenced(b *owner.Batch, fits []bool) (FlushResult, error) {
 	f := &flush{Ledger: l, batch: b, status: make([]int8, len(b.Works))}
 	for i := range b.Works {
@@ -60,8 +61,9 @@ func (l *Ledger) flushFenced(b *owner.Batch, fits []bool) (FlushResult, error) {
 	}
 	f.out = make([]stock.Outcome, len(f.ops))
 	f.fence(fits)
-	for _, step := range []func() error{f.rejectHalted, f.requests, f.liveHolds, f.rowsAllow, f.ordersAllow, f.limits,
-		f.writeHolds, f.moveGrants, f.takeSteps, f.writeSeats, f.endSold, f.soldOut, f.openOrders, f.chain} {
+	for _, step := range []func() error{f.rejectHalted, f.checkIdempotencyKeys, f.checkLiveHolds, f.checkLegs,
+		f.checkOrders, f.applyLimits,
+		f.writeHolds, f.moveGrants, f.takeSteps, f.writeSeats, f.endSold, f.verifySoldOut, f.openOrders, f.appendChain} {
 		if err := step(); err != nil {
 			return FlushResult{}, err
 		}
@@ -69,8 +71,8 @@ func (l *Ledger) flushFenced(b *owner.Batch, fits []bool) (FlushResult, error) {
 	return f.result(), nil
 }
 
-// fence lets the works through whose partition is still the caller's and whose number is next. Of the others, those
-// that were applied before have their recorded outcomes.
+// fence accepts the works that pass the fencing check. A work that was applied before gets its recorded outcomes, and
+// the rest are fenced.
 func (f *flush) fence(fits []bool) {
 	for i := range f.batch.Works {
 		w := &f.batch.Works[i]
@@ -78,9 +80,9 @@ func (f *flush) fence(fits []bool) {
 		switch {
 		case fits[i]:
 			f.status[i] = 1
-		case known != nil && (known.id == f.batch.ID || f.wrong == ResendBySeqOnly):
+		case known != nil && (known.id == f.batch.ID || f.mutant == ResendBySeqOnly):
 			f.status[i] = 2
-		case f.wrong == NoFence && known == nil:
+		case f.mutant == NoFence && known == nil:
 			f.status[i] = 1
 		}
 		for j := range f.ops {
@@ -88,7 +90,7 @@ func (f *flush) fence(fits []bool) {
 				continue
 			}
 			f.out[j] = stock.OutcomeFenced
-			if f.status[i] == 2 && f.wrong != RefusalsLost && f.ops[j].row < len(known.outcomes) {
+			if f.status[i] == 2 && f.mutant != RefusalsLost && f.ops[j].row < len(known.outcomes) {
 				f.out[j] = known.outcomes[f.ops[j].row]
 			} else if f.status[i] == 2 {
 				f.out[j] = stock.OutcomeApplied
@@ -97,16 +99,16 @@ func (f *flush) fence(fits []bool) {
 	}
 }
 
-// open is whether an operation is still to be applied.
-func (f *flush) open(i int) bool {
+// pending reports whether operation i is still to be applied: it is neither fenced, resent nor rejected.
+func (f *flush) pending(i int) bool {
 	return f.status[f.ops[i].work] == 1 && f.out[i] == stock.OutcomeApplied
 }
 
-// requests is the wall against a request that was applied before, by anybody.
-func (f *flush) requests() error {
+// checkIdempotencyKeys stores new idempotency keys, and marks operations with a known key as replays or key reuse.
+func (f *flush) checkIdempotencyKeys() error {
 	for i := range f.ops {
 		op := &f.ops[i]
-		if !f.open(i) || op.Request.Key == noID {
+		if !f.pending(i) || op.Request.Key == noID {
 			continue
 		}
 		key := requestKey{op.Request.Scope, op.Request.Key}
@@ -126,12 +128,12 @@ func (f *flush) requests() error {
 	return nil
 }
 
-// liveHolds: extend, release, expire and order need a live hold. One with an order ends only together with it, while
-// that is pending payment.
-func (f *flush) liveHolds() error {
+// checkLiveHolds rejects extend, release, expire and order operations whose hold is not live, and expiries that are
+// early.
+func (f *flush) checkLiveHolds() error {
 	for i := range f.ops {
 		op := &f.ops[i]
-		if !f.open(i) {
+		if !f.pending(i) {
 			continue
 		}
 		switch op.Kind {
@@ -158,7 +160,8 @@ func (f *flush) liveHolds() error {
 	return nil
 }
 
-// withOrder decides an operation on a hold that has an order.
+// withOrder decides an operation on a hold that has an order. Ending the hold also ends an order that is pending
+// payment.
 func (f *flush) withOrder(i int, h *holdRow) error {
 	op, o := &f.ops[i], f.orders[h.Order]
 	switch {
@@ -182,8 +185,9 @@ func (f *flush) withOrder(i int, h *holdRow) error {
 	return nil
 }
 
-// ordersAllow: pin, unpin, sell and refund need an order that allows them. A locked one is no answer.
-func (f *flush) ordersAllow() error {
+// checkOrders rejects pin, unpin, sell and refund operations that the order's state forbids. A locked order gives a
+// retryable outcome.
+func (f *flush) checkOrders() error {
 	for i := range f.ops {
 		op := &f.ops[i]
 		switch op.Kind {
@@ -192,7 +196,7 @@ func (f *flush) ordersAllow() error {
 			continue
 		}
 		switch {
-		case !f.open(i):
+		case !f.pending(i):
 		case !f.allows(op.Op, f.orders[op.Order]):
 			f.out[i] = stock.OutcomeOrderNo
 		case f.locked[op.Order] > 0:
@@ -202,18 +206,18 @@ func (f *flush) ordersAllow() error {
 	return nil
 }
 
-// writeHolds writes the hold rows.
+// writeHolds inserts and updates the hold rows.
 func (f *flush) writeHolds() error {
 	for i := range f.ops {
 		op := &f.ops[i]
-		if !f.open(i) {
+		if !f.pending(i) {
 			continue
 		}
 		h := f.holds[op.Hold]
 		switch op.Kind {
 		case stock.KindHold:
 			if h != nil {
-				return broken("hold %v is inserted twice", op.Hold)
+				return constraintError("hold %v is inserted twice", op.Hold)
 			}
 			key := segmentKey{op.Event, op.Segment}
 			h = &holdRow{
@@ -238,11 +242,11 @@ func (f *flush) writeHolds() error {
 	return nil
 }
 
-// writeSeats moves the seats, each of which must be as the owner's memory believes, and the counters, sales and journal
-// with them.
+// writeSeats applies the seat transitions and updates the counters, sales and journal. It fails if a seat's row differs
+// from the state that the owner expects.
 func (f *flush) writeSeats() error {
 	for i := range f.ops {
-		if !f.open(i) {
+		if !f.pending(i) {
 			continue
 		}
 		op := &f.ops[i]
@@ -268,7 +272,7 @@ func (f *flush) writeSeat(op *flushOp, s *segmentRow, m stock.Move) error {
 	takes := op.Kind == stock.KindHold || op.Kind == stock.KindLeg
 	if takes && op.Area {
 		if seat != nil {
-			return broken("unit %d of segment %d is used twice", m.Seat.Index(), op.Segment)
+			return constraintError("unit %d of segment %d is used twice", m.Seat.Index(), op.Segment)
 		}
 		seat = &seatRow{SeatRow: stock.SeatRow{Seat: m.Seat, Allocation: m.Allocation}}
 		s.seats[m.Seat.Index()] = seat
@@ -286,7 +290,8 @@ func (f *flush) writeSeat(op *flushOp, s *segmentRow, m stock.Move) error {
 		fits = seat.Order == op.Order && seat.Attempt < op.Attempt
 	}
 	if !fits || !slices.Contains(legalMoves[op.Kind], [2]stock.State{m.From, m.To}) {
-		return broken("memory and ledger disagree: kind %d of hold %v asks %+v, the seat is %+v", op.Kind, op.Hold, m, seat)
+		return constraintError("memory and ledger disagree: kind %d of hold %v expects %+v, the seat is %+v",
+			op.Kind, op.Hold, m, seat)
 	}
 	s.count(m.From, -1)
 	s.count(m.To, 1)
@@ -300,7 +305,7 @@ func (f *flush) writeSeat(op *flushOp, s *segmentRow, m stock.Move) error {
 		f.journal[movementOf(op.Event, &seat.SeatRow)] = true
 	}
 	if s.held < 0 || s.paying < 0 || s.sold < 0 || s.held+s.paying+s.sold > s.capacity {
-		return broken("segment %d is oversold: %d held, %d paying, %d sold of %d", op.Segment, s.held,
+		return constraintError("segment %d is oversold: %d held, %d paying, %d sold of %d", op.Segment, s.held,
 			s.paying, s.sold, s.capacity)
 	}
 	return f.writeSale(op, seat)
@@ -322,7 +327,7 @@ func (f *flush) writeSale(op *flushOp, seat *seatRow) error {
 	switch op.Kind {
 	case stock.KindSell:
 		if seat.sold != nil {
-			return broken("seat %d is sold twice", seat.Seat)
+			return constraintError("seat %d is sold twice", seat.Seat)
 		}
 		seat.sold = &saleRow{ver: seat.Ver, order: op.Order, seq: f.batch.Works[op.work].Seq}
 		f.quarantine = slices.DeleteFunc(f.quarantine, func(q evidenceKey) bool {
@@ -331,7 +336,7 @@ func (f *flush) writeSale(op *flushOp, seat *seatRow) error {
 		f.soldOf[op.Hold] = append(f.soldOf[op.Hold], seat.Seat)
 	case stock.KindRefund:
 		if seat.sold == nil {
-			return broken("seat %d is refunded and was not sold", seat.Seat)
+			return constraintError("seat %d is refunded and was not sold", seat.Seat)
 		}
 		seat.sold = nil
 	}
@@ -342,12 +347,12 @@ func (f *flush) writeSale(op *flushOp, seat *seatRow) error {
 func (f *flush) openOrders() error {
 	for i := range f.ops {
 		op := &f.ops[i]
-		if !f.open(i) || op.Kind != stock.KindOrder {
+		if !f.pending(i) || op.Kind != stock.KindOrder {
 			continue
 		}
 		id, h := op.NewOrder.ID, f.holds[op.Hold]
 		if f.orders[id] != nil {
-			return broken("order %v is inserted twice", id)
+			return constraintError("order %v is inserted twice", id)
 		}
 		f.insertOrder(op.NewOrder, h, f.batch.Now)
 	}
@@ -364,8 +369,9 @@ func (l *Ledger) insertOrder(n *stock.NewOrder, h *holdRow, now int64) {
 	h.Order = n.ID
 }
 
-// chain writes one row for each work that was applied. "Ask again" is no answer to remember.
-func (f *flush) chain() error {
+// appendChain appends a hash chain row for each applied work. It also deletes the idempotency keys of operations with a
+// retryable outcome.
+func (f *flush) appendChain() error {
 	for i := range f.ops {
 		op := &f.ops[i]
 		again := f.out[i] == stock.OutcomeOrderLocked || f.out[i] == stock.OutcomeLimitBusy
@@ -388,9 +394,9 @@ func (f *flush) chain() error {
 		}
 		key, p := batchKey{w.Part, w.Seq}, f.part(w.Part)
 		if f.batches[key] != nil {
-			return broken("partition %d has two batches with number %d", w.Part, w.Seq)
+			return constraintError("partition %d has two batches with number %d", w.Part, w.Seq)
 		}
-		row.hash = f.link(p.head, w, row.outcomes, f.digestOf(i))
+		row.hash = f.chainHash(p.head, w, row.outcomes, f.digestOf(i))
 		f.batches[key] = row
 		p.seq, p.head = w.Seq, row.hash
 	}
@@ -418,8 +424,8 @@ func workDigest(batch *owner.Batch, w *owner.Work) []byte {
 	return b
 }
 
-// link is the hash of a row of the chain.
-func (f *flush) link(prev [32]byte, w *owner.Work, outcomes []stock.Outcome, digest []byte) [32]byte {
+// chainHash returns the hash of the chain row that follows prev.
+func (f *flush) chainHash(prev [32]byte, w *owner.Work, outcomes []stock.Outcome, digest []byte) [32]byte {
 	b := append(make([]byte, 0, 256), "ticketrush/batch/v1"...)
 	b = binary.BigEndian.AppendUint32(b, uint32(w.Part))
 	b = binary.BigEndian.AppendUint64(b, uint64(w.Seq))

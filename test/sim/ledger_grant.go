@@ -7,16 +7,16 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// grantRow is capacity moved from one segment of an area to another: given, and taken or on its way.
+// grantRow is a capacity transfer between two shards of an area.
 type grantRow struct {
 	event    stock.EventID
 	from, to stock.SegmentNo
 	n        int32
 	given    batchKey
-	taken    *batchKey // nil: on its way
+	taken    *batchKey // nil while in flight
 }
 
-// GrantsUntaken are the grants that nobody has taken.
+// GrantsUntaken returns the capacity transfers that are still in flight.
 func (l *Ledger) GrantsUntaken() []stock.Untaken {
 	var left []stock.Untaken
 	for id, g := range l.grants {
@@ -31,7 +31,7 @@ func (l *Ledger) GrantsUntaken() []stock.Untaken {
 	return left
 }
 
-// areaOf are the segments that sell the same places.
+// areaOf returns all segments whose primary segment is home.
 func (l *Ledger) areaOf(event stock.EventID, home stock.SegmentNo) []*segmentRow {
 	return slices.DeleteFunc(l.sortedSegments(), func(s *segmentRow) bool {
 		return s.ref.Event != event ||
@@ -39,11 +39,12 @@ func (l *Ledger) areaOf(event stock.EventID, home stock.SegmentNo) []*segmentRow
 	})
 }
 
-// moveGrants writes what is given, then what is taken: once, by the segment that it was given to.
+// moveGrants applies outgoing capacity transfers and then incoming ones. Each is credited once, and only to its target
+// segment.
 func (f *flush) moveGrants() error {
 	for i := range f.ops {
 		op := &f.ops[i]
-		if !f.open(i) || op.Kind != stock.KindGrantOut {
+		if !f.pending(i) || op.Kind != stock.KindGrantOut {
 			continue
 		}
 		if f.grants[op.Hold] != nil {
@@ -52,23 +53,24 @@ func (f *flush) moveGrants() error {
 		}
 		s, to := f.segments[segmentKey{op.Event, op.Segment}], f.segments[segmentKey{op.Event, op.Other}]
 		if to == nil || to.home != s.home || to == s {
-			return broken("segment %d gives %d places to segment %d, which is not of its area",
+			return constraintError("segment %d transfers %d units to segment %d, which is not another shard of its area",
 				op.Segment, op.Quantity, op.Other)
 		}
 		f.grants[op.Hold] = &grantRow{event: op.Event, from: op.Segment, to: op.Other, n: op.Quantity, given: f.at(op.work)}
 		if s.capacity -= op.Quantity; s.held+s.paying+s.sold > s.capacity {
-			return broken("segment %d has given away what it has sold: %d held, %d paying, %d sold of %d", op.Segment, s.held,
+			return constraintError("segment %d transferred capacity that is in use: %d held, %d paying, %d sold of %d",
+				op.Segment, s.held,
 				s.paying, s.sold, s.capacity)
 		}
 	}
 	for i := range f.ops {
 		op := &f.ops[i]
-		if !f.open(i) || op.Kind != stock.KindGrantIn {
+		if !f.pending(i) || op.Kind != stock.KindGrantIn {
 			continue
 		}
 		g := f.grants[op.Hold]
 		if g == nil || g.event != op.Event || g.from != op.Other || g.to != op.Segment || g.n != op.Quantity ||
-			g.taken != nil && f.wrong != GrantTakenTwice {
+			g.taken != nil && f.mutant != GrantTakenTwice {
 			f.out[i] = stock.OutcomeGrantGone
 			continue
 		}
@@ -83,22 +85,22 @@ func (f *flush) at(work int) batchKey {
 	return batchKey{f.batch.Works[work].Part, f.batch.Works[work].Seq}
 }
 
-// soldOut compares a "sold out" with all segments of the same places: what is on its way between them is not sold.
-func (f *flush) soldOut() error {
+// verifySoldOut rejects a "sold out" result unless the whole area is sold. Capacity in transit counts as unsold.
+func (f *flush) verifySoldOut() error {
 	for i := range f.ops {
 		op := &f.ops[i]
-		if !f.open(i) || op.Kind != stock.KindNote || op.Refused != stock.CodeSoldOut || f.wrong == SoldOutOfOneSegment {
+		if !f.pending(i) || op.Kind != stock.KindNote || op.Refused != stock.CodeSoldOut || f.mutant == SoldOutOfOneSegment {
 			continue
 		}
-		if !soldTogether(f.areaOf(op.Event, f.segments[segmentKey{op.Event, op.Segment}].home)) {
+		if !allSold(f.areaOf(op.Event, f.segments[segmentKey{op.Event, op.Segment}].home)) {
 			f.out[i] = stock.OutcomeNotSold
 		}
 	}
 	return nil
 }
 
-// soldTogether is whether segments have sold all that they were put on sale with.
-func soldTogether(all []*segmentRow) bool {
+// allSold reports whether the segments have sold their entire combined capacity.
+func allSold(all []*segmentRow) bool {
 	left := int32(0)
 	for _, s := range all {
 		left += s.opened + s.added - s.sold

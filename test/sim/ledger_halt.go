@@ -13,7 +13,7 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// The amounts by which a claim during a halt, and the recovery, raise epochs.
+// Epoch increments for a claim during a halt and for the recovery.
 const (
 	haltJump     = 1024
 	recoveryJump = 1 << 20
@@ -22,7 +22,7 @@ const (
 var errHalted = errors.New("sales are halted")
 
 // ledgerID identifies the simulated ledger and all its copies.
-var ledgerID = number(10, 1)
+var ledgerID = makeID(10, 1)
 
 // identity is the row of ledger.identity.
 type identity struct {
@@ -51,7 +51,7 @@ type evidenceKey struct {
 	attempt int32
 }
 
-// snapshot is what a process reads to check marks.
+// snapshot holds the rows that a process reads to check marks.
 type snapshot struct {
 	witness.Ledger
 	server, timeline string
@@ -115,7 +115,7 @@ func (l *Ledger) verifyServer(s *server) {
 	}
 }
 
-// halt halts sales. It returns false if they are halted already or the generation is another.
+// halt halts sales. It returns false if they are already halted or generation is stale.
 func (l *Ledger) halt(generation int64) bool {
 	if l.halted || l.generation != generation {
 		return false
@@ -128,12 +128,12 @@ func (l *Ledger) halt(generation int64) bool {
 func (f *flush) rejectHalted() error {
 	for i := range f.ops {
 		op := &f.ops[i]
-		if !f.open(i) || !leadsToSale(op.Kind) {
+		if !f.pending(i) || !leadsToSale(op.Kind) {
 			continue
 		}
-		halted := f.halted && f.wrong != FlushIgnoresHalt
+		halted := f.halted && f.mutant != FlushIgnoresHalt
 		switch {
-		case !halted && (!blocks(f.quarantine, op.Op) || f.wrong == QuarantineIgnored):
+		case !halted && (!blocks(f.quarantine, op.Op) || f.mutant == QuarantineIgnored):
 		case op.Kind == stock.KindHold:
 			f.out[i] = stock.OutcomeLimitBusy
 		case halted || op.Kind == stock.KindLeg:
@@ -145,7 +145,7 @@ func (f *flush) rejectHalted() error {
 	return nil
 }
 
-// blocks reports whether an operation takes one of the seats. A sale to the seat's own order and attempt does not.
+// blocks reports whether op moves one of the quarantined seats, other than to sell it to its own order and attempt.
 func blocks(seats []evidenceKey, op *stock.Op) bool {
 	return slices.ContainsFunc(seats, func(q evidenceKey) bool {
 		return q.movedBy(op) && (op.Kind != stock.KindSell || q.order != op.Order || q.attempt != op.Attempt)
@@ -197,7 +197,7 @@ func (l *Ledger) allReported() bool {
 	return true
 }
 
-// recoverLoss is `stockd restored --lost`.
+// recoverLoss simulates `stockd restored --lost`.
 func (l *Ledger) recoverLoss() {
 	l.quarantine = slices.DeleteFunc(slices.Clone(l.evidence), func(e evidenceKey) bool { return !l.needsQuarantine(e) })
 	for _, s := range l.sessions {
@@ -216,7 +216,7 @@ func (l *Ledger) clone() *Ledger {
 	c.sessions, c.parts, c.segments = cloneRows(l.sessions), cloneRows(l.parts), cloneRows(l.segments)
 	c.holds, c.orders, c.payments = cloneRows(l.holds), cloneRows(l.orders), cloneRows(l.payments)
 	c.outbox, c.refunds, c.lates = cloneRows(l.outbox), cloneRows(l.refunds), cloneRows(l.lates)
-	c.shows, c.grants = cloneRows(l.shows), cloneRows(l.grants)
+	c.events, c.grants = cloneRows(l.events), cloneRows(l.grants)
 	c.quota, c.keys, c.batches = maps.Clone(l.quota), maps.Clone(l.keys), maps.Clone(l.batches)
 	c.byRef, c.facts, c.soldOf = maps.Clone(l.byRef), maps.Clone(l.facts), maps.Clone(l.soldOf)
 	c.journal, c.evidence, c.reports = maps.Clone(l.journal), slices.Clone(l.evidence), maps.Clone(l.reports)

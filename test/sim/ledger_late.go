@@ -10,32 +10,32 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// Payments that succeed when their orders have ended.
+// This file handles late payments, which succeed after their order has expired or been cancelled.
 
-// What LateAdopt and LateAccept found; the values are the ledger's.
+// Results of LateAdopt and LateAccept. The values match the real ledger.
 const (
-	adopted       int32 = iota // or yes
-	adoptedBefore              // or yes before
-	adoptNot                   // it does not look for seats with this attempt; or nothing is offered
-	adoptNoHold                // the hold is over, or has an order, or other seats; or the offer is over
+	adopted       int32 = iota // the order adopted the hold
+	adoptedBefore              // it had already done so
+	adoptNot                   // the attempt is not looking for seats, or there is no offer
+	adoptNoHold                // the hold has ended, has an order or has other seats, or the offer expired
 )
 
-// How long seats are looked for, and how long a buyer who has said yes has to get them, in the real one.
+// The real ledger's time limits for finding seats and for completing an accepted offer.
 const (
-	lateLooks   = int64(120_000)
-	lateAccepts = int64(600_000)
+	lateSearchMs = int64(120_000)
+	lateAcceptMs = int64(600_000)
 )
 
-// lateBegin lets an order that has ended wait once more for a payment that comes late; false when it may not.
+// lateBegin reopens an expired or cancelled order for a late payment. It returns false if the order is not eligible.
 func (l *Ledger) lateBegin(o *Order, p *Payment, captured bool, now int64) (bool, error) {
-	s := l.shows[o.Event]
+	s := l.events[o.Event]
 	if o.State != steps.Expired && o.State != steps.Cancelled || l.lates[p.ID] != nil || l.refunded(p.ID) ||
 		s.cancelled || s.begins <= now {
 		return false, nil
 	}
-	for _, line := range o.Lines { // its capture was refused, and its seats come back
+	for _, line := range o.Lines { // seats from a declined capture must be released first
 		if seat := l.segments[segmentKey{o.Event, line.Seat.Segment()}].seats[line.Seat.Index()]; seat != nil &&
-			seat.sold != nil && seat.sold.order == o.ID && l.wrong != LateBeforeUnsold {
+			seat.sold != nil && seat.sold.order == o.ID && l.mutant != LateBeforeUnsold {
 			return false, nil
 		}
 	}
@@ -49,7 +49,7 @@ func (l *Ledger) lateBegin(o *Order, p *Payment, captured bool, now int64) (bool
 		return false, err
 	}
 	p.Attempt = o.Attempt
-	if job := l.outbox["void:"+p.ID.String()]; job != nil && l.wrong != LateStillVoided {
+	if job := l.outbox["void:"+p.ID.String()]; job != nil && l.mutant != LateStillVoided {
 		job.Done = true
 	}
 	l.lates[p.ID] = &steps.LatePayment{Order: o.ID, Attempt: o.Attempt, Payment: p.ID, Captured: captured,
@@ -57,8 +57,9 @@ func (l *Ledger) lateBegin(o *Order, p *Payment, captured bool, now int64) (bool
 	return true, nil
 }
 
-// lateTold is what is told of a payment while its order looks for seats; none of it: false.
-func (l *Ledger) lateTold(o *Order, p *Payment, kind string, now int64) (code int16, told bool, err error) {
+// applyLateFact applies a provider event to a payment whose order is looking for seats. Its second result is false for
+// any other payment.
+func (l *Ledger) applyLateFact(o *Order, p *Payment, kind string, now int64) (code int16, told bool, err error) {
 	r := l.lates[p.ID]
 	if r == nil || !r.Open() {
 		return 0, false, nil
@@ -76,7 +77,7 @@ func (l *Ledger) lateTold(o *Order, p *Payment, kind string, now int64) (code in
 	return steps.FactFailed, true, err
 }
 
-// LateGet reads what is done for an order's late payment; false when it has none.
+// LateGet returns the late payment of an order's current attempt, and whether there is one.
 func (l *Ledger) LateGet(id uuid.UUID) (steps.LatePayment, bool) {
 	for _, r := range l.lates {
 		if r.Order == id && r.Attempt == l.orders[id].Attempt {
@@ -86,8 +87,8 @@ func (l *Ledger) LateGet(id uuid.UUID) (steps.LatePayment, bool) {
 	return steps.LatePayment{}, false
 }
 
-// late is the row of an order's attempt; nil when there is none.
-func (l *Ledger) late(id uuid.UUID, attempt int32) *steps.LatePayment {
+// latePayment returns the late payment of an order's attempt, or nil.
+func (l *Ledger) latePayment(id uuid.UUID, attempt int32) *steps.LatePayment {
 	for _, r := range l.lates {
 		if r.Order == id && r.Attempt == attempt {
 			return r
@@ -96,7 +97,7 @@ func (l *Ledger) late(id uuid.UUID, attempt int32) *steps.LatePayment {
 	return nil
 }
 
-// LateOpen are the orders for which something is still to be done.
+// LateOpen returns the orders whose late payment needs processing. Offers are omitted until they expire.
 func (l *Ledger) LateOpen(now int64) []uuid.UUID {
 	var ids []uuid.UUID
 	for _, r := range l.lates {
@@ -108,7 +109,7 @@ func (l *Ledger) LateOpen(now int64) []uuid.UUID {
 	return ids
 }
 
-// LateAdopt makes a hold the order's. Its lines move to other seats if they are others.
+// LateAdopt attaches a new hold to an order and reassigns the order's lines to the hold's seats.
 func (l *Ledger) LateAdopt(id uuid.UUID, attempt int32, hold uuid.UUID, seats []stock.SeatID) int32 {
 	o := l.orders[id]
 	switch {
@@ -147,9 +148,10 @@ func (l *Ledger) LateAdopt(id uuid.UUID, attempt int32, hold uuid.UUID, seats []
 	return adopted
 }
 
-// LateOffer offers other seats, which a hold has, until a time; false when the order does not look for seats any more.
+// LateOffer offers the buyer the seats of a hold until a deadline. It returns false if the order is no longer looking
+// for seats.
 func (l *Ledger) LateOffer(id uuid.UUID, attempt int32, hold uuid.UUID, seats []stock.SeatID, until int64) bool {
-	r := l.late(id, attempt)
+	r := l.latePayment(id, attempt)
 	if r == nil || r.State != steps.LateIsLooking {
 		return false
 	}
@@ -158,13 +160,13 @@ func (l *Ledger) LateOffer(id uuid.UUID, attempt int32, hold uuid.UUID, seats []
 	return true
 }
 
-// LateAccept is the buyer's yes: the order has the offered seats.
+// LateAccept records the buyer's acceptance of an offer and attaches the offered hold to the order.
 func (l *Ledger) LateAccept(id uuid.UUID, now int64) int32 {
 	o := l.orders[id]
 	if o == nil {
 		return adoptNot
 	}
-	r := l.late(id, o.Attempt)
+	r := l.latePayment(id, o.Attempt)
 	switch {
 	case r == nil || r.Hold == noID:
 		return adoptNot
@@ -181,22 +183,22 @@ func (l *Ledger) LateAccept(id uuid.UUID, now int64) int32 {
 	return adopted
 }
 
-// LateDecide is decide, for an order that was paid late.
+// LateDecide marks an order with a late payment as paid if its hold is live and all its seats are pinned.
 func (l *Ledger) LateDecide(id uuid.UUID, attempt int32, payment uuid.UUID, now int64) (int16, error) {
 	o, p := l.orders[id], l.payments[payment]
 	if h := l.holds[o.Hold]; o.State == steps.Paying && h.state != holdHeld {
 		return steps.FactNotPinned, nil
 	}
 	code, err := l.decide(o, p, attempt, l.pinned(o, attempt), now)
-	if r := l.late(id, attempt); err == nil && code <= steps.FactAlready && r != nil {
+	if r := l.latePayment(id, attempt); err == nil && code <= steps.FactAlready && r != nil {
 		r.State = steps.LateIsPlaced
 	}
 	return code, err
 }
 
-// LateReturn sends the money back; false when the order does not look for seats any more.
+// LateReturn refunds a late payment. It returns false if the order is no longer looking for seats.
 func (l *Ledger) LateReturn(id uuid.UUID, attempt int32, now int64) (bool, error) {
-	o, r := l.orders[id], l.late(id, attempt)
+	o, r := l.orders[id], l.latePayment(id, attempt)
 	if r == nil || !r.Open() || o.State != steps.Paying || o.Attempt != attempt {
 		return false, nil
 	}
@@ -208,15 +210,15 @@ func (l *Ledger) LateReturn(id uuid.UUID, attempt int32, now int64) (bool, error
 	for _, line := range o.Lines {
 		all = append(all, line.Seat)
 	}
-	l.linesEnd(o, refund, all, now)
+	l.endLines(o, refund, all, now)
 	if err := l.move(o, steps.Refunding, steps.EventNoSeats, o.Attempt, 0, now); err != nil {
 		return false, err
 	}
 	if r.Captured {
 		p.State, p.Captured = steps.PaymentCaptured, p.Amount
 	}
-	if l.wrong != LateKeepsMoney {
-		l.callRefund(refund, now)
+	if l.mutant != LateKeepsMoney {
+		l.enqueueRefund(refund, now)
 	}
 	return true, nil
 }

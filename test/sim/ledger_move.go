@@ -9,14 +9,14 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// moveRow is a move that is running or done, with the steps that were taken.
+// moveRow is an allocation move, with the quantity moved in each completed step.
 type moveRow struct {
 	owner.Move
 	done  bool
 	moved map[stock.SegmentNo]int32
 }
 
-// MoveInsert accepts a move.
+// MoveInsert stores a new allocation move.
 func (l *Ledger) MoveInsert(m owner.Move) {
 	l.moves = append(l.moves, &moveRow{Move: m, moved: map[stock.SegmentNo]int32{}})
 }
@@ -32,20 +32,20 @@ func (m *moveRow) sum() (n int32) {
 	return n
 }
 
-// takeSteps writes the steps of moves, each once. Their seats move with all others.
+// takeSteps records each move step once and updates area allocations. writeSeats moves numbered seats.
 func (f *flush) takeSteps() error {
 	for i := range f.ops {
 		op := &f.ops[i]
-		if !f.open(i) || op.Kind != stock.KindAllot {
+		if !f.pending(i) || op.Kind != stock.KindAllot {
 			continue
 		}
 		m, s := f.moveOf(op.Hold), f.segments[segmentKey{op.Event, op.Segment}]
-		if _, taken := m.moved[op.Segment]; taken && f.wrong != StepTakenTwice {
+		if _, taken := m.moved[op.Segment]; taken && f.mutant != StepTakenTwice {
 			f.out[i] = stock.OutcomeReplay
 			continue
 		}
 		if m.moved[op.Segment] = op.Quantity; m.done || m.Quantity > 0 && m.sum() > m.Quantity {
-			return broken("move %v does not ask for this step of segment %d", m.ID, op.Segment)
+			return constraintError("move %v does not allow this step of segment %d", m.ID, op.Segment)
 		}
 		if op.Area {
 			s.allot(op.Source, -op.Quantity)
@@ -55,7 +55,7 @@ func (f *flush) takeSteps() error {
 	return nil
 }
 
-// allot gives an allocation n more places of an area.
+// allot adds n units of an area to allocation a. Units moved to stock.Outside reduce the area's capacity.
 func (s *segmentRow) allot(a stock.Allocation, n int32) {
 	switch {
 	case a == stock.Outside:

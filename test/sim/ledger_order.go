@@ -25,29 +25,29 @@ type Order struct {
 	PayingUntil int64
 	UpdatedAt   int64
 	Lines       []stock.OrderLine
-	Ended       []bool // which lines are refunded; none yet: nil
+	Ended       []bool // per line: refunded; nil before the first refund
 }
 
 // Payment is one attempt to pay an order at the provider.
 type Payment = steps.Payment
 
-// Fact is what the provider told of a payment.
+// Fact is a payment event reported by the provider.
 type Fact struct {
 	ID, Ref, Kind string
 	Amount        int64
 }
 
-// Verdict is what became of a fact. Again: it was told and applied before.
+// Verdict is the result of applying a Fact. Again is set if the fact was a duplicate.
 type Verdict struct {
 	Code  int16
 	Again bool
 	Order uuid.UUID
 }
 
-// move moves an order and writes its history.
+// move applies a state transition to an order. An illegal transition is a ConstraintError.
 func (l *Ledger) move(o *Order, to steps.State, event string, attempt int32, until, now int64) error {
 	if !steps.May(o.State, event, to) {
-		return broken("order %v cannot go from %v to %v by %s", o.ID, o.State, to, event)
+		return constraintError("order %v cannot go from %v to %v by %s", o.ID, o.State, to, event)
 	}
 	from := o.State
 	o.State, o.Attempt, o.PayingUntil, o.UpdatedAt = to, attempt, until, now
@@ -58,7 +58,7 @@ func (l *Ledger) move(o *Order, to steps.State, event string, attempt int32, unt
 	return nil
 }
 
-// OrderMove moves an order; false when it is not in the state from any more, or is being paid by a later attempt.
+// OrderMove changes an order's state. It returns false if the order is not in state from or has a later attempt.
 func (l *Ledger) OrderMove(id uuid.UUID, from, to steps.State, event string, attempt int32,
 	until, now int64) (bool, error) {
 	o := l.orders[id]
@@ -68,7 +68,7 @@ func (l *Ledger) OrderMove(id uuid.UUID, from, to steps.State, event string, att
 	return true, l.move(o, to, event, attempt, until, now)
 }
 
-// OrderExpire ends an order that was not paid in time and notes that its attempt's payment is to be voided.
+// OrderExpire expires an unpaid order and enqueues a job to void the attempt's payment.
 func (l *Ledger) OrderExpire(id uuid.UUID, from steps.State, attempt int32, now int64) (bool, error) {
 	moved, err := l.OrderMove(id, from, steps.Expired, steps.EventDeadline, attempt, 0, now)
 	if err != nil || !moved {
@@ -77,17 +77,17 @@ func (l *Ledger) OrderExpire(id uuid.UUID, from steps.State, attempt int32, now 
 	_, payments, _ := l.OrderGet(id)
 	for i := range payments {
 		if p := &payments[i]; p.Attempt == attempt && p.State == steps.PaymentCreated {
-			l.giveBack(p, false, 0, now)
+			l.reversePayment(p, false, 0, now)
 		}
 	}
 	return true, nil
 }
 
-// beginGrace is how long after the last end of its hold an order may still begin to be paid, ms: the hold may have been
-// re-armed.
+// beginGrace is how long after its hold's maximum deadline an order may still start a payment, in milliseconds. A new
+// owner may have extended the hold.
 const beginGrace = 3000
 
-// PaymentBegin turns a pending order into a paying one and returns the attempt.
+// PaymentBegin moves a pending order to the paying state and returns the new attempt number.
 func (l *Ledger) PaymentBegin(id uuid.UUID, attempts int32, until, now int64) (int32, error) {
 	o := l.orders[id]
 	switch {
@@ -97,7 +97,7 @@ func (l *Ledger) PaymentBegin(id uuid.UUID, attempts int32, until, now int64) (i
 		return 0, steps.ErrBusy
 	case o.Attempt >= attempts:
 		return 0, steps.ErrAttempts
-	case l.shows[o.Event].cancelled:
+	case l.events[o.Event].cancelled:
 		return 0, steps.ErrEventCancelled
 	}
 	if h := l.holds[o.Hold]; h.state != holdHeld || h.MaxExpires+beginGrace <= now {
@@ -110,7 +110,7 @@ func (l *Ledger) PaymentBegin(id uuid.UUID, attempts int32, until, now int64) (i
 	return attempt, l.move(o, steps.Paying, steps.EventPayStart, attempt, until, now)
 }
 
-// PaymentInsert keeps a payment that was created at the provider; the second of an attempt changes nothing.
+// PaymentInsert stores a payment created at the provider. It ignores a second payment for the same attempt.
 func (l *Ledger) PaymentInsert(p Payment) {
 	if l.orders[p.OrderID] == nil { // the foreign key
 		return
@@ -132,7 +132,7 @@ func (l *Ledger) PaymentState(id uuid.UUID, state string) {
 	}
 }
 
-// OrderGet reads an order and its payments, by attempt.
+// OrderGet returns an order and its payments, sorted by attempt.
 func (l *Ledger) OrderGet(id uuid.UUID) (Order, []Payment, bool) {
 	o := l.orders[id]
 	if o == nil {
@@ -148,7 +148,7 @@ func (l *Ledger) OrderGet(id uuid.UUID) (Order, []Payment, bool) {
 	return *o, payments, true
 }
 
-// Take keeps facts and applies each once. It is the commit point of sales.
+// Take stores provider events and applies each at most once. This is the transaction that marks an order as paid.
 func (l *Ledger) Take(facts []Fact, now int64) ([]Verdict, error) {
 	pins := map[uuid.UUID]int{}
 	for _, f := range facts {
@@ -159,7 +159,7 @@ func (l *Ledger) Take(facts []Fact, now int64) ([]Verdict, error) {
 	return l.take(facts, pins, now)
 }
 
-// take is Take with what it knows of the pins, which a mutant reads too early.
+// take is Take with precomputed pin counts, so that a mutant can supply stale ones.
 func (l *Ledger) take(facts []Fact, pins map[uuid.UUID]int, now int64) ([]Verdict, error) {
 	out := make([]Verdict, len(facts))
 	for i, f := range facts {
@@ -174,7 +174,7 @@ func (l *Ledger) take(facts []Fact, pins map[uuid.UUID]int, now int64) ([]Verdic
 		if p == nil {
 			out[i].Code = steps.FactOrphan
 			if f.Kind == steps.PaymentAuthorized || f.Kind == steps.PaymentCaptured {
-				l.callBack(Job{Dedup: "orphan:" + f.Ref, Topic: steps.TopicOrphan, Due: now + l.OrphanGrace,
+				l.enqueueJob(Job{Dedup: "orphan:" + f.Ref, Topic: steps.TopicOrphan, Due: now + l.OrphanGrace,
 					Back: steps.Back{Ref: f.Ref, Amount: f.Amount, Posted: f.Kind == steps.PaymentCaptured}})
 			}
 		} else {
@@ -189,10 +189,10 @@ func (l *Ledger) take(facts []Fact, pins map[uuid.UUID]int, now int64) ([]Verdic
 	return out, nil
 }
 
-// apply applies one fact about a payment of ours.
+// apply applies a provider event to a known payment.
 func (l *Ledger) apply(p *Payment, f Fact, pins int, now int64) (int16, error) {
 	o := l.orders[p.OrderID]
-	if code, told, err := l.lateTold(o, p, f.Kind, now); told || err != nil {
+	if code, told, err := l.applyLateFact(o, p, f.Kind, now); told || err != nil {
 		return code, err
 	}
 	switch {
@@ -215,7 +215,7 @@ func (l *Ledger) apply(p *Payment, f Fact, pins int, now int64) (int16, error) {
 		}
 	}
 	if code > steps.FactAlready && !p.Placed {
-		l.giveBack(p, f.Kind == steps.PaymentCaptured, f.Amount, now)
+		l.reversePayment(p, f.Kind == steps.PaymentCaptured, f.Amount, now)
 	}
 	return code, err
 }
@@ -237,7 +237,7 @@ func (l *Ledger) applyFailed(p *Payment, o *Order, now int64) (int16, error) {
 	return steps.FactFailed, l.move(o, to, steps.EventPayFail, o.Attempt, 0, now)
 }
 
-// decide is the commit point of a sale: the order waits for this attempt, and every one of its seats is pinned to it.
+// decide marks an order as paid if it is waiting for this attempt and all its seats are pinned to it.
 func (l *Ledger) decide(o *Order, p *Payment, attempt int32, pins int, now int64) (int16, error) {
 	if other := l.placed(o.ID); other != nil {
 		if other.ID == p.ID {
@@ -245,20 +245,20 @@ func (l *Ledger) decide(o *Order, p *Payment, attempt int32, pins int, now int64
 		}
 		return steps.FactOther, nil
 	}
-	if o.State != steps.Paying && o.State != steps.Stuck || o.Attempt != attempt || l.shows[o.Event].cancelled {
+	if o.State != steps.Paying && o.State != steps.Stuck || o.Attempt != attempt || l.events[o.Event].cancelled {
 		return steps.FactNotPaying, nil
 	}
-	if l.refunded(p.ID) { // its money is on its way back
+	if l.refunded(p.ID) { // already being refunded
 		return steps.FactNotPaying, nil
 	}
-	if (pins != len(o.Lines) || int32(pins) != l.holds[o.Hold].Quantity) && l.wrong != DecideWithoutPins {
+	if (pins != len(o.Lines) || int32(pins) != l.holds[o.Hold].Quantity) && l.mutant != DecideWithoutPins {
 		return steps.FactNotPinned, nil
 	}
 	p.Placed = true
 	return steps.FactPaid, l.move(o, steps.Paid, steps.EventPayOK, attempt, 0, now)
 }
 
-// pinned is how many of an order's seats are pinned to an attempt.
+// pinned returns the number of the order's seats that are pinned to attempt.
 func (l *Ledger) pinned(o *Order, attempt int32) (n int) {
 	for _, line := range o.Lines {
 		seat := l.segments[segmentKey{o.Event, line.Seat.Segment()}].seats[line.Seat.Index()]
@@ -269,11 +269,11 @@ func (l *Ledger) pinned(o *Order, attempt int32) (n int) {
 	return n
 }
 
-// giveBack gives money back that pays nothing: authorised is voided, captured is refunded, once, as much as the
-// provider has.
-func (l *Ledger) giveBack(p *Payment, captured bool, amount, now int64) {
+// reversePayment enqueues the reversal of a payment that paid for no order: a void if it is only authorised, otherwise
+// a single refund of amount.
+func (l *Ledger) reversePayment(p *Payment, captured bool, amount, now int64) {
 	if !captured {
-		l.callBack(Job{Dedup: "void:" + p.ID.String(), Topic: steps.TopicVoid, Due: now,
+		l.enqueueJob(Job{Dedup: "void:" + p.ID.String(), Topic: steps.TopicVoid, Due: now,
 			Back: steps.Back{Ref: p.ProviderRef, Payment: p.ID}})
 		return
 	}
@@ -283,10 +283,10 @@ func (l *Ledger) giveBack(p *Payment, captured bool, amount, now int64) {
 	p.State, p.Captured = steps.PaymentCaptured, min(amount, p.Amount)
 	refund := l.newRefund()
 	l.refunds[refund] = &Refund{ID: refund, Payment: p.ID, Order: p.OrderID, Amount: amount}
-	l.callRefund(refund, now)
+	l.enqueueRefund(refund, now)
 }
 
-// CaptureFail ends a paid order whose capture was refused; false when it is not paid.
+// CaptureFail cancels a paid order whose capture was declined. It returns false if the order is not in the paid state.
 func (l *Ledger) CaptureFail(id, payment uuid.UUID, now int64) (bool, error) {
 	o := l.orders[id]
 	if o == nil || o.State != steps.Paid {
@@ -295,15 +295,15 @@ func (l *Ledger) CaptureFail(id, payment uuid.UUID, now int64) (bool, error) {
 	if p := l.payments[payment]; p != nil && p.Placed {
 		p.Placed, p.State = false, steps.PaymentFailed
 	}
-	l.callBack(Job{Dedup: "unsell:" + id.String(), Topic: steps.TopicUnsell, Due: now, Back: steps.Back{Order: id}})
+	l.enqueueJob(Job{Dedup: "unsell:" + id.String(), Topic: steps.TopicUnsell, Due: now, Back: steps.Back{Order: id}})
 	if p := l.payments[payment]; p != nil {
-		l.callBack(Job{Dedup: "void:" + p.ID.String(), Topic: steps.TopicVoid, Due: now,
+		l.enqueueJob(Job{Dedup: "void:" + p.ID.String(), Topic: steps.TopicVoid, Due: now,
 			Back: steps.Back{Ref: p.ProviderRef, Payment: p.ID}})
 	}
 	return true, l.move(o, steps.Cancelled, steps.EventCaptureFail, o.Attempt, 0, now)
 }
 
-// What Issue found.
+// Results of Issue.
 const (
 	issuedNow int32 = iota
 	issuedAlready
@@ -311,7 +311,7 @@ const (
 	issuedNotPaid
 )
 
-// Issue notes the capture and issues the tickets of an order whose seats are all sold.
+// Issue records the capture and issues the tickets of an order whose seats are all sold.
 func (l *Ledger) Issue(id, payment uuid.UUID, now int64) (int32, error) {
 	o, p := l.orders[id], l.payments[payment]
 	switch {
@@ -344,19 +344,19 @@ func (l *Ledger) sortedOrders(fit func(*Order) bool) []uuid.UUID {
 	return ids
 }
 
-// OrdersToFollow are the paid orders that were decided at or before a time.
+// OrdersToFollow returns the paid, unissued orders that were last updated at or before the given time.
 func (l *Ledger) OrdersToFollow(before int64) []uuid.UUID {
 	return l.sortedOrders(func(o *Order) bool { return o.State == steps.Paid && o.UpdatedAt <= before })
 }
 
-// OrdersOverdue are the orders whose payment takes too long, and those whose provider was silent then.
+// OrdersOverdue returns the orders that are past their payment deadline or stuck.
 func (l *Ledger) OrdersOverdue(now int64) []uuid.UUID {
 	return l.sortedOrders(func(o *Order) bool {
 		return o.State == steps.Paying && o.PayingUntil <= now || o.State == steps.Stuck
 	})
 }
 
-// LoosePins are the orders with pins that nobody waits for.
+// LoosePins returns the orders that still have pinned seats but no payment in progress.
 func (l *Ledger) LoosePins() (pins []steps.Order) {
 	for _, id := range slices.SortedFunc(maps.Keys(l.holds), byID) {
 		h := l.holds[id]
@@ -381,7 +381,7 @@ func (l *Ledger) LoosePins() (pins []steps.Order) {
 	return pins
 }
 
-// linesText are the seats of an order's lines, in order, with a cross for those that have ended.
+// linesText formats the order's seats in sorted order, marking refunded lines with "x".
 func (o *Order) linesText() string {
 	var all []string
 	for i, line := range o.Lines {
@@ -395,7 +395,7 @@ func (o *Order) linesText() string {
 	return strings.Join(all, " ")
 }
 
-// Dump is the whole of the ledger's stock and orders as text, in order: two equal ledgers have equal dumps.
+// Dump returns the ledger's stock and orders in a canonical text form, for comparison.
 func (l *Ledger) Dump() string {
 	var b []byte
 	for _, s := range l.sortedSegments() {
@@ -410,12 +410,12 @@ func (l *Ledger) Dump() string {
 	}
 	for _, id := range slices.SortedFunc(maps.Keys(l.holds), byID) {
 		h := l.holds[id]
-		documents := []stock.SeatID{} // that they stand for, 0 for other limits
+		documents := []stock.SeatID{} // the seat of each document; 0 for other quotas
 		for _, q := range h.Quotas {
 			documents = append(documents, q.Seat)
 		}
 		deadline, last := h.Deadline, h.MaxExpires
-		if h.state == holdTrying || h.state == holdDropped { // by the clock of each
+		if h.state == holdTrying || h.state == holdDropped { // these depend on each ledger's own clock
 			deadline, last = 0, 0
 		}
 		b = fmt.Appendf(b, "hold %v state %d try %d legs %v gen %d quantity %d deadline %d max %d left %d order %v/%d "+

@@ -12,26 +12,26 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// What goes back: refunds of orders and of lines, and events that are cancelled.
+// This file implements refunds and event cancellation.
 
-// show is what the ledger has of an event beside its stock.
-type show struct {
+// eventRow holds an event's start time and cancellation state.
+type eventRow struct {
 	begins    int64 // Unix ms
 	cancelled bool
-	mass      uuid.UUID // its mass refund
-	returned  bool      // which has finished
+	mass      uuid.UUID // ID of the mass refund
+	returned  bool      // the mass refund has finished
 }
 
-// Refund is money that goes back: for lines of an order, or of a payment that pays nothing.
+// Refund is a refund of order lines or, if Lines is false, of a payment that paid for no order.
 type Refund struct {
 	ID, Payment, Order uuid.UUID
-	Fingerprint        uuid.UUID // of what was asked
+	Fingerprint        uuid.UUID // of the request
 	Lines              bool
 	Amount             int64
 	Sent               bool
 }
 
-// What RefundDecide found; the values are the ledger's.
+// Results of RefundDecide. The values match the real ledger.
 const (
 	refundDecided int32 = iota
 	refundReplay
@@ -43,8 +43,8 @@ const (
 	refundNoOrder int32 = -1
 )
 
-// left are the lines of an order that have not ended.
-func (o *Order) left() (n int) {
+// activeLines returns the number of order lines that have not been refunded.
+func (o *Order) activeLines() (n int) {
 	for i := range o.Lines {
 		if !o.ended(i) {
 			n++
@@ -53,16 +53,16 @@ func (o *Order) left() (n int) {
 	return n
 }
 
-// ended is whether a line belongs to nothing but its refund.
+// ended reports whether a line has been refunded.
 func (o *Order) ended(line int) bool { return o.Ended != nil && o.Ended[line] }
 
-// endedSeat is whether a seat is that of a line that has ended.
+// endedSeat reports whether seat belongs to a refunded line.
 func (o *Order) endedSeat(seat stock.SeatID) bool {
 	i := slices.IndexFunc(o.Lines, func(l stock.OrderLine) bool { return l.Seat == seat })
 	return i >= 0 && o.ended(i)
 }
 
-// placed is the payment that pays an order; nil when none does.
+// placed returns the payment that paid for an order, or nil.
 func (l *Ledger) placed(id uuid.UUID) *Payment {
 	for _, p := range l.payments {
 		if p.OrderID == id && p.Placed {
@@ -72,8 +72,8 @@ func (l *Ledger) placed(id uuid.UUID) *Payment {
 	return nil
 }
 
-// RefundDecide decides to give money back for seats of an order, or for all that it still has. Another wish under the
-// same id is refused.
+// RefundDecide records a refund of the given seats of an order, or of all remaining seats if none are given. It rejects
+// a different request that reuses a refund ID.
 func (l *Ledger) RefundDecide(id, refund, fingerprint uuid.UUID, seats []stock.SeatID, now int64) (int32, error) {
 	o := l.orders[id]
 	if o == nil {
@@ -89,7 +89,7 @@ func (l *Ledger) RefundDecide(id, refund, fingerprint uuid.UUID, seats []stock.S
 	if p == nil || o.State != steps.Paid && o.State != steps.Issued && o.State != steps.Refunding {
 		return refundState, nil
 	}
-	if o.left() == 0 {
+	if o.activeLines() == 0 {
 		return refundNothing, nil
 	}
 	var ends []stock.SeatID
@@ -103,45 +103,45 @@ func (l *Ledger) RefundDecide(id, refund, fingerprint uuid.UUID, seats []stock.S
 	switch {
 	case len(seats) > 0 && len(ends) != len(seats):
 		return refundNoLine, nil
-	case o.State == steps.Paid && len(ends) != o.left():
+	case o.State == steps.Paid && len(ends) != o.activeLines():
 		return refundTooSoon, nil
 	}
 	l.refunds[refund] = &Refund{ID: refund, Payment: p.ID, Order: id, Fingerprint: fingerprint,
 		Lines: true, Amount: amount}
-	l.linesEnd(o, refund, ends, now)
+	l.endLines(o, refund, ends, now)
 	if err := l.move(o, steps.Refunding, steps.EventCancel, o.Attempt, 0, now); err != nil {
 		return 0, err
 	}
-	l.callRefund(refund, now)
+	l.enqueueRefund(refund, now)
 	return refundDecided, nil
 }
 
-// linesEnd ends lines of an order and notes that their seats come back.
-func (l *Ledger) linesEnd(o *Order, by uuid.UUID, seats []stock.SeatID, now int64) {
-	ended := make([]bool, len(o.Lines)) // whoever has read the order has the old ones
+// endLines marks order lines as refunded and enqueues a job to release their seats.
+func (l *Ledger) endLines(o *Order, by uuid.UUID, seats []stock.SeatID, now int64) {
+	ended := make([]bool, len(o.Lines)) // copies of the order share the old slice
 	copy(ended, o.Ended)
 	for i, line := range o.Lines {
-		if slices.Contains(seats, line.Seat) && (l.wrong != RefundEndsOneLine || !slices.Contains(ended, true)) {
+		if slices.Contains(seats, line.Seat) && (l.mutant != RefundEndsOneLine || !slices.Contains(ended, true)) {
 			ended[i] = true
 		}
 	}
 	o.Ended = ended
-	l.callBack(Job{Dedup: "unsell:" + by.String(), Topic: steps.TopicUnsell, Due: now, Back: steps.Back{Order: o.ID}})
+	l.enqueueJob(Job{Dedup: "unsell:" + by.String(), Topic: steps.TopicUnsell, Due: now, Back: steps.Back{Order: o.ID}})
 }
 
-func (l *Ledger) callRefund(id uuid.UUID, now int64) {
+func (l *Ledger) enqueueRefund(id uuid.UUID, now int64) {
 	r := l.refunds[id]
-	l.callBack(Job{Dedup: "refund:" + id.String(), Topic: steps.TopicRefund, Due: now,
+	l.enqueueJob(Job{Dedup: "refund:" + id.String(), Topic: steps.TopicRefund, Due: now,
 		Back: steps.Back{Ref: l.payments[r.Payment].ProviderRef, Payment: r.Payment, Refund: id, Amount: r.Amount}})
 }
 
-// newRefund is an id for a refund that nobody has asked for.
+// newRefund returns an ID for an automatic refund.
 func (l *Ledger) newRefund() uuid.UUID {
 	l.returns++
-	return number(9, l.returns)
+	return makeID(9, l.returns)
 }
 
-// RefundSent notes that a refund was sent by its provider; false when that was known.
+// RefundSent records that the provider has sent a refund. It returns false if the refund is unknown or already sent.
 func (l *Ledger) RefundSent(id uuid.UUID, now int64) (bool, error) {
 	r := l.refunds[id]
 	if r == nil || r.Sent {
@@ -157,11 +157,11 @@ func (l *Ledger) RefundSent(id uuid.UUID, now int64) (bool, error) {
 		p.State = steps.PaymentRefunded
 	}
 	p.Refunded = min(p.Captured, p.Refunded+r.Amount)
-	return true, l.refundOK(r.Order, now)
+	return true, l.finishRefunding(r.Order, now)
 }
 
-// RefundVoided notes that the money of a refund had only been authorised, and was given back; false when that was
-// known, or the money was taken.
+// RefundVoided records that a refund was completed by voiding the authorisation. It returns false if the refund is
+// unknown or already sent, or if the payment was captured.
 func (l *Ledger) RefundVoided(id uuid.UUID, now int64) (bool, error) {
 	r := l.refunds[id]
 	if r == nil || r.Sent || l.payments[r.Payment].Captured > 0 {
@@ -169,34 +169,34 @@ func (l *Ledger) RefundVoided(id uuid.UUID, now int64) (bool, error) {
 	}
 	r.Sent = true
 	l.payments[r.Payment].State = steps.PaymentVoided
-	return true, l.refundOK(r.Order, now)
+	return true, l.finishRefunding(r.Order, now)
 }
 
-// RefundGet reads a refund with its payment.
+// RefundGet returns a refund and its payment.
 func (l *Ledger) RefundGet(id uuid.UUID) (Refund, Payment) {
 	r := l.refunds[id]
 	return *r, *l.payments[r.Payment]
 }
 
-// refundOK: an order whose last refund is on its way out has it behind it.
-func (l *Ledger) refundOK(id uuid.UUID, now int64) error {
+// finishRefunding moves an order out of the refunding state once all its refunds have been sent.
+func (l *Ledger) finishRefunding(id uuid.UUID, now int64) error {
 	o := l.orders[id]
 	if o.State != steps.Refunding {
 		return nil
 	}
 	for _, r := range l.refunds {
-		if r.Order == id && r.Lines && !r.Sent && l.wrong != RefundedTooSoon {
+		if r.Order == id && r.Lines && !r.Sent && l.mutant != RefundedTooSoon {
 			return nil
 		}
 	}
 	to := steps.Refunded
-	if o.left() > 0 {
+	if o.activeLines() > 0 {
 		to = steps.Issued
 	}
 	return l.move(o, to, steps.EventRefundOK, o.Attempt, 0, now)
 }
 
-// refunded is whether money of a payment goes back, or went.
+// refunded reports whether a payment has a refund, sent or not.
 func (l *Ledger) refunded(payment uuid.UUID) bool {
 	for _, r := range l.refunds {
 		if r.Payment == payment {
@@ -206,7 +206,8 @@ func (l *Ledger) refunded(payment uuid.UUID) bool {
 	return false
 }
 
-// SeatsToUnsell are the seats that an order still has although their lines, or the order, have ended.
+// SeatsToUnsell returns the seats still pinned or sold to an order although their lines are refunded or the order is
+// cancelled.
 func (l *Ledger) SeatsToUnsell(id uuid.UUID) (seats []stock.SeatRow) {
 	o := l.orders[id]
 	if o == nil {
@@ -222,9 +223,10 @@ func (l *Ledger) SeatsToUnsell(id uuid.UUID) (seats []stock.SeatRow) {
 	return seats
 }
 
-// EventCancel closes an event and begins its mass refund; 0 now, 1 before, -1 no such event.
+// EventCancel cancels an event and starts its mass refund. It returns 0 on success, 1 if the event was already
+// cancelled, and -1 if it does not exist.
 func (l *Ledger) EventCancel(event stock.EventID, mass uuid.UUID) int32 {
-	s := l.shows[event]
+	s := l.events[event]
 	switch {
 	case s == nil:
 		return -1
@@ -235,9 +237,9 @@ func (l *Ledger) EventCancel(event stock.EventID, mass uuid.UUID) int32 {
 	return 0
 }
 
-// MassRefundsOpen are those that have not finished, by their events.
+// MassRefundsOpen returns the events whose mass refund has not finished.
 func (l *Ledger) MassRefundsOpen() (open []stock.EventID) {
-	for event, s := range l.shows {
+	for event, s := range l.events {
 		if s.cancelled && !s.returned {
 			open = append(open, event)
 		}
@@ -246,23 +248,23 @@ func (l *Ledger) MassRefundsOpen() (open []stock.EventID) {
 	return open
 }
 
-// MassRefundStep decides the refunds of the next orders of a cancelled event and returns the last one's id; none: there
-// are no more.
+// MassRefundStep refunds up to limit orders of a cancelled event, starting after the given ID. It returns the last
+// order's ID, or the zero ID if none are left.
 func (l *Ledger) MassRefundStep(event stock.EventID, after uuid.UUID, limit int, now int64) (uuid.UUID, error) {
-	s := l.shows[event]
+	s := l.events[event]
 	if !s.cancelled || s.returned {
 		return noID, nil
 	}
 	ids := l.sortedOrders(func(o *Order) bool {
 		open := o.State == steps.Paid || o.State == steps.Issued || o.State == steps.Refunding
-		return o.Event == event && byID(o.ID, after) > 0 && open && o.left() > 0 &&
-			(l.wrong != MassSkipsWide || !l.holds[o.Hold].wide())
+		return o.Event == event && byID(o.ID, after) > 0 && open && o.activeLines() > 0 &&
+			(l.mutant != MassSkipsWide || !l.holds[o.Hold].wide())
 	})
 	if len(ids) == 0 {
 		under := l.sortedOrders(func(o *Order) bool {
 			return o.Event == event && o.State != steps.Expired && o.State != steps.Cancelled && o.State != steps.Refunded
 		})
-		s.returned = len(under) == 0 || l.wrong == MassEndsEarly
+		s.returned = len(under) == 0 || l.mutant == MassEndsEarly
 		return noID, nil
 	}
 	ids = ids[:min(limit, len(ids))]
@@ -274,13 +276,13 @@ func (l *Ledger) MassRefundStep(event stock.EventID, after uuid.UUID, limit int,
 	return ids[len(ids)-1], nil
 }
 
-// massRefundID is the refund of an order by a mass refund: the same, whoever goes on with it.
+// massRefundID derives an order's refund ID from the mass refund, so that every node computes the same ID.
 func massRefundID(mass, ordered uuid.UUID) uuid.UUID {
 	sum := sha256.Sum256(fmt.Append(nil, mass.String(), ordered.String()))
 	return uuid.UUID(sum[:16])
 }
 
-// Job is a call to be made after a commit. Due is Unix ms.
+// Job is an outbox entry: a call to make after a commit. Due is in Unix milliseconds.
 type Job struct {
 	steps.Back
 	Dedup, Topic string
@@ -289,8 +291,8 @@ type Job struct {
 	no           int
 }
 
-// callBack notes a call; one that was done is taken up again.
-func (l *Ledger) callBack(j Job) {
+// enqueueJob adds a job to the outbox. If its deduplication key exists, it only reactivates a completed job.
+func (l *Ledger) enqueueJob(j Job) {
 	if old := l.outbox[j.Dedup]; old != nil {
 		if old.Done {
 			old.Done, old.Due = false, j.Due
@@ -302,7 +304,7 @@ func (l *Ledger) callBack(j Job) {
 	l.outbox[j.Dedup] = &j
 }
 
-// OutboxTake takes the calls that are due and puts them off until lease.
+// OutboxTake returns the jobs that are due and leases them until the given time.
 func (l *Ledger) OutboxTake(lease, now int64) []Job {
 	var jobs []Job
 	for _, j := range l.outbox {
@@ -315,7 +317,7 @@ func (l *Ledger) OutboxTake(lease, now int64) []Job {
 	return jobs
 }
 
-// OutboxDone ends a call.
+// OutboxDone marks a job as completed.
 func (l *Ledger) OutboxDone(dedup string) {
 	if job := l.outbox[dedup]; job != nil {
 		job.Done = true

@@ -10,9 +10,10 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// Holds over several segments: the calls that write their rows, and what a flush compares with them.
+// This file implements multi-segment ("wide") holds. Each consists of one sub-hold ("leg") per segment, which a
+// coordinator acquires in a numbered attempt ("try").
 
-// segments are the segments of a hold.
+// segments returns the segments that the hold covers.
 func (h *holdRow) segments() []segmentKey {
 	if !h.wide() {
 		return []segmentKey{h.segment}
@@ -24,14 +25,15 @@ func (h *holdRow) segments() []segmentKey {
 	return keys
 }
 
-// Outcomes of the calls about rows, beside those of a flush.
+// Results of the Wide methods, in addition to the stock.Outcome values.
 const (
 	wideDone    int32 = 0
 	wideLacking int32 = 62
 )
 
-// wall is the wall against a request that was answered before; a new one is written down.
-func (l *Ledger) wall(r stock.Request, kind stock.Kind, hold, o uuid.UUID) int32 {
+// insertKey stores a new idempotency key and returns wideDone. For a known key it returns the replay or key reuse
+// outcome.
+func (l *Ledger) insertKey(r stock.Request, kind stock.Kind, hold, o uuid.UUID) int32 {
 	if r.Key == noID {
 		return wideDone
 	}
@@ -47,10 +49,10 @@ func (l *Ledger) wall(r stock.Request, kind stock.Kind, hold, o uuid.UUID) int32
 	return int32(stock.OutcomeKeyReused)
 }
 
-func (l *Ledger) forget(r stock.Request) { delete(l.keys, requestKey{r.Scope, r.Key}) }
+func (l *Ledger) deleteKey(r stock.Request) { delete(l.keys, requestKey{r.Scope, r.Key}) }
 
-// remember writes a final refusal down, and the outcome of one that is a number.
-func (l *Ledger) remember(r stock.Request, code stock.Code, outcome stock.Outcome) {
+// recordRejection stores a final rejection under the request's idempotency key.
+func (l *Ledger) recordRejection(r stock.Request, code stock.Code, outcome stock.Outcome) {
 	if r.Key != noID {
 		row := l.keys[requestKey{r.Scope, r.Key}]
 		row.refused, row.outcome = code, outcome
@@ -58,10 +60,10 @@ func (l *Ledger) remember(r stock.Request, code stock.Code, outcome stock.Outcom
 	}
 }
 
-// WideBegin begins to try a hold, or tries one anew that was dropped or is overdue. It returns the try, or 0: it is
-// being tried; or a negative outcome.
+// WideBegin starts a try of a hold that is new, dropped or overdue. It returns the try number, 0 if another try is in
+// progress, or a negated outcome.
 func (l *Ledger) WideBegin(w *stock.WideHold, part stock.PartitionID, tryFor time.Duration) int32 {
-	if code := l.wall(w.Request, stock.KindHold, w.ID, noID); code != wideDone {
+	if code := l.insertKey(w.Request, stock.KindHold, w.ID, noID); code != wideDone {
 		return -code
 	}
 	h := l.holds[w.ID]
@@ -69,26 +71,26 @@ func (l *Ledger) WideBegin(w *stock.WideHold, part stock.PartitionID, tryFor tim
 	if h != nil {
 		switch {
 		case h.state == holdTrying && h.until <= l.Clock():
-			l.giveBackHold(h)
+			l.releaseQuota(h)
 			h.state = holdDropped
 		case h.state != holdDropped:
-			l.forget(w.Request)
+			l.deleteKey(w.Request)
 			return map[stock.HoldState]int32{holdTrying: 0, holdHeld: -int32(stock.OutcomeReplay),
 				holdEnded: -int32(stock.OutcomeHoldGone)}[h.state]
 		}
 		try = h.try + 1
 	}
-	if over := l.limit(w.Event, w.Quotas, w.Quantity); over != stock.OutcomeApplied {
-		l.tally(w.Event, w.Quotas, 0)
+	if over := l.checkLimits(w.Event, w.Quotas, w.Quantity); over != stock.OutcomeApplied {
+		l.addQuota(w.Event, w.Quotas, 0)
 		if over == stock.OutcomeLimitBusy {
-			l.forget(w.Request)
+			l.deleteKey(w.Request)
 		} else {
-			l.remember(w.Request, stock.CodeLimitReached, over)
+			l.recordRejection(w.Request, stock.CodeLimitReached, over)
 		}
 		return -int32(over)
 	}
-	l.tally(w.Event, w.Quotas, w.Quantity)
-	l.forget(w.Request)
+	l.addQuota(w.Event, w.Quotas, w.Quantity)
+	l.deleteKey(w.Request)
 	l.holds[w.ID] = &holdRow{
 		HoldRow: stock.HoldRow{ID: w.ID, Quantity: w.Quantity, Quotas: w.Quotas}, segment: segmentKey{w.Event, 0}, part: part,
 		state: holdTrying, remaining: -1,
@@ -97,7 +99,7 @@ func (l *Ledger) WideBegin(w *stock.WideHold, part stock.PartitionID, tryFor tim
 	return try
 }
 
-// hasSeats is whether seats, each once, are held by a hold for its try, as many as it is for.
+// hasSeats reports whether seats are distinct, match the hold's quantity, and are all held under its current try.
 func (l *Ledger) hasSeats(h *holdRow, seats []stock.SeatID) bool {
 	seats = slices.Clone(seats)
 	slices.Sort(seats)
@@ -111,77 +113,78 @@ func (l *Ledger) hasSeats(h *holdRow, seats []stock.SeatID) bool {
 	return n == h.Quantity && int32(len(seats)) == h.Quantity
 }
 
-// WideCommit is the commit point of a hold over several segments.
+// WideCommit marks a multi-segment hold as held if the try is current and has all its seats.
 func (l *Ledger) WideCommit(id uuid.UUID, try int32, seats []stock.SeatID, deadline,
 	maxExpires int64, r stock.Request) int32 {
-	if code := l.wall(r, stock.KindHold, id, noID); code != wideDone {
+	if code := l.insertKey(r, stock.KindHold, id, noID); code != wideDone {
 		return code
 	}
 	h := l.holds[id]
 	switch {
-	case h == nil || h.state != holdTrying && (l.wrong != CommitAfterDrop || h.state != holdDropped) || h.try != try:
-		l.forget(r)
+	case h == nil || h.state != holdTrying && (l.mutant != CommitAfterDrop || h.state != holdDropped) || h.try != try:
+		l.deleteKey(r)
 		return int32(stock.OutcomeNotTrying)
-	case (!l.hasSeats(h, seats) || !h.named() && l.wrong != DocumentsUnnamed) && l.wrong != CommitWithoutLegs &&
-		l.wrong != CommitAfterDrop:
-		l.forget(r)
+	case (!l.hasSeats(h, seats) || !h.documentsAssigned() && l.mutant != DocumentsUnnamed) &&
+		l.mutant != CommitWithoutLegs &&
+		l.mutant != CommitAfterDrop:
+		l.deleteKey(r)
 		return wideLacking
 	}
 	h.state, h.Deadline, h.MaxExpires = holdHeld, deadline, maxExpires
 	return wideDone
 }
 
-// WideDrop gives a try up; with overdue only if its time is over.
+// WideDrop abandons a try and reports whether it did. If overdue is set, the try must have timed out.
 func (l *Ledger) WideDrop(id uuid.UUID, try int32, overdue bool) bool {
 	h := l.holds[id]
 	if h == nil || h.state != holdTrying || h.try != try || overdue && h.until > l.Clock() {
 		return false
 	}
-	if l.wrong != DroppedKeepsCount {
-		l.giveBackHold(h)
+	if l.mutant != DroppedKeepsCount {
+		l.releaseQuota(h)
 	}
 	h.state = holdDropped
 	return true
 }
 
-// WideExtend gives a hold more time.
+// WideExtend extends the deadline of a multi-segment hold, up to its maximum.
 func (l *Ledger) WideExtend(id uuid.UUID, deadline int64, r stock.Request) int32 {
-	if code := l.wall(r, stock.KindExtend, id, noID); code != wideDone {
+	if code := l.insertKey(r, stock.KindExtend, id, noID); code != wideDone {
 		return code
 	}
 	h := l.holds[id]
 	switch {
 	case h == nil || h.state != holdHeld || h.Deadline*1000 <= l.Clock():
-		l.remember(r, stock.CodeHoldExpired, stock.OutcomeApplied)
+		l.recordRejection(r, stock.CodeHoldExpired, stock.OutcomeApplied)
 		return int32(stock.OutcomeHoldGone)
 	case h.Order != noID && l.orders[h.Order].State != steps.PendingPayment:
-		l.remember(r, stock.CodeIllegal, stock.OutcomeApplied)
+		l.recordRejection(r, stock.CodeIllegal, stock.OutcomeApplied)
 		return int32(stock.OutcomeOrderNo)
 	}
 	h.Deadline = max(h.Deadline, min(deadline, h.MaxExpires))
 	return wideDone
 }
 
-// WideEnd ends a hold: as its buyer asks, or because its deadline has passed.
+// WideEnd releases a multi-segment hold or, if expire is set, expires it.
 func (l *Ledger) WideEnd(id, ordered uuid.UUID, expire bool, r stock.Request, now int64) (int32, error) {
-	if code := l.wall(r, stock.KindRelease, id, ordered); code != wideDone {
+	if code := l.insertKey(r, stock.KindRelease, id, ordered); code != wideDone {
 		return code, nil
 	}
 	h := l.holds[id]
 	switch {
 	case h == nil || h.state != holdHeld:
-		l.remember(r, stock.CodeHoldExpired, stock.OutcomeApplied)
+		l.recordRejection(r, stock.CodeHoldExpired, stock.OutcomeApplied)
 		return int32(stock.OutcomeHoldGone), nil
 	case expire && h.Deadline*1000 > l.Clock():
 		return int32(stock.OutcomeNotExpired), nil
 	case !expire && ordered != h.Order:
-		l.remember(r, stock.CodeIllegal, stock.OutcomeApplied)
+		l.recordRejection(r, stock.CodeIllegal, stock.OutcomeApplied)
 		return int32(stock.OutcomeOrderNo), nil
 	}
 	if o := l.orders[h.Order]; o != nil {
 		switch {
 		case l.locked[h.Order] > 0:
-			l.forget(r)
+			l.deleteKey(r)
 			return int32(stock.OutcomeOrderLocked), nil
 		case o.State == steps.PendingPayment:
 			to, event := steps.Cancelled, steps.EventCancel
@@ -192,49 +195,49 @@ func (l *Ledger) WideEnd(id, ordered uuid.UUID, expire bool, r stock.Request, no
 				return 0, err
 			}
 		case o.State == steps.Paying || o.State == steps.Paid || o.State == steps.Issued || o.State > steps.Refunded:
-			l.remember(r, stock.CodeIllegal, stock.OutcomeApplied)
+			l.recordRejection(r, stock.CodeIllegal, stock.OutcomeApplied)
 			return int32(stock.OutcomeOrderNo), nil
 		}
 	}
-	l.giveBackUnsold(h)
+	l.releaseUnsoldQuota(h)
 	h.state = holdEnded
 	return wideDone, nil
 }
 
-// WideOrder opens the order of a hold.
+// WideOrder opens an order on a multi-segment hold.
 func (l *Ledger) WideOrder(id uuid.UUID, n *stock.NewOrder, r stock.Request, now int64) int32 {
-	if code := l.wall(r, stock.KindOrder, id, n.ID); code != wideDone {
+	if code := l.insertKey(r, stock.KindOrder, id, n.ID); code != wideDone {
 		return code
 	}
 	h := l.holds[id]
 	ended := h == nil || h.state != holdHeld || h.Deadline*1000 <= l.Clock()
 	switch {
-	case ended && (h == nil || l.wrong != OrderOnEndedHold):
-		l.remember(r, stock.CodeHoldExpired, stock.OutcomeApplied)
+	case ended && (h == nil || l.mutant != OrderOnEndedHold):
+		l.recordRejection(r, stock.CodeHoldExpired, stock.OutcomeApplied)
 		return int32(stock.OutcomeHoldGone)
 	case h.Order != noID:
-		l.remember(r, stock.CodeIllegal, stock.OutcomeApplied)
+		l.recordRejection(r, stock.CodeIllegal, stock.OutcomeApplied)
 		return int32(stock.OutcomeOrderOpen)
 	}
 	var seats []stock.SeatID
 	for _, line := range n.Lines {
 		seats = append(seats, line.Seat)
 	}
-	if !l.hasSeats(h, seats) && l.wrong != OrderOnEndedHold {
-		l.forget(r)
+	if !l.hasSeats(h, seats) && l.mutant != OrderOnEndedHold {
+		l.deleteKey(r)
 		return wideLacking
 	}
 	l.insertOrder(n, h, now)
 	return wideDone
 }
 
-// WideRow is what a hold's row says, and whether its time is over.
+// WideRow is the state of a multi-segment hold. Due is set if the hold or its try has timed out.
 type WideRow struct {
 	stock.WideRow
 	Due bool
 }
 
-// WideRows reads what the rows say of holds.
+// WideRows returns the states of the given multi-segment holds, sorted by ID.
 func (l *Ledger) WideRows(ids []uuid.UUID) []WideRow {
 	ids = slices.Clone(ids)
 	slices.SortFunc(ids, byID)
@@ -251,7 +254,8 @@ func (l *Ledger) WideRows(ids []uuid.UUID) []WideRow {
 	return rows
 }
 
-// wideFollow is WideRows, after the holds whose time is over have been ended: what the owners of legs ask.
+// wideFollow drops or expires the given holds if they have timed out, and returns their states. The owners of legs poll
+// it.
 func (l *Ledger) wideFollow(ids []uuid.UUID, now int64) ([]stock.WideRow, error) {
 	for _, r := range l.WideRows(ids) {
 		switch {
@@ -271,8 +275,7 @@ func (l *Ledger) wideFollow(ids []uuid.UUID, now int64) ([]stock.WideRow, error)
 	return rows, nil
 }
 
-// WideLost are the holds that are being tried although their time is over: whoever tried them has ended, perhaps before
-// it took a leg.
+// WideLost returns the holds whose try has timed out. Their coordinator may have crashed before it took any leg.
 func (l *Ledger) WideLost() []uuid.UUID {
 	var ids []uuid.UUID
 	for id, h := range l.holds {
@@ -284,11 +287,11 @@ func (l *Ledger) WideLost() []uuid.UUID {
 	return ids
 }
 
-// rowsAllow: a leg is taken while its hold is being tried with its try, and freed when that does not keep it.
-func (f *flush) rowsAllow() error {
+// checkLegs rejects taking a leg outside the hold's current try, and freeing a leg that the hold still needs.
+func (f *flush) checkLegs() error {
 	for i := range f.ops {
 		op := &f.ops[i]
-		if !f.open(i) || op.Kind != stock.KindLeg && op.Kind != stock.KindUnleg {
+		if !f.pending(i) || op.Kind != stock.KindLeg && op.Kind != stock.KindUnleg {
 			continue
 		}
 		h := f.holds[op.Hold]
@@ -296,27 +299,28 @@ func (f *flush) rowsAllow() error {
 		case h == nil:
 			f.out[i] = stock.OutcomeNotTrying
 		case op.Kind == stock.KindLeg:
-			if (h.state != holdTrying || h.try != op.Generation) && f.wrong != LegAfterDrop || !f.name(h, op.Quotas) {
+			if (h.state != holdTrying || h.try != op.Generation) && f.mutant != LegAfterDrop ||
+				!f.assignDocuments(h, op.Quotas) {
 				f.out[i] = stock.OutcomeNotTrying
 			}
 		case (stock.WideRow{State: h.state, Try: h.try}).Keeps(op.Generation) &&
-			f.wrong != UnlegWithoutRow && f.wrong != LegExpires:
+			f.mutant != UnlegWithoutRow && f.mutant != LegExpires:
 			f.out[i] = stock.OutcomeLegStays
 		}
 	}
 	return nil
 }
 
-// endSold ends a hold over several segments with the last of its seats that is sold.
+// endSold ends a multi-segment hold once all its seats are sold.
 func (f *flush) endSold() error {
 	for i := range f.ops {
 		op := &f.ops[i]
-		if !f.open(i) || op.Kind != stock.KindSell || !op.Leg {
+		if !f.pending(i) || op.Kind != stock.KindSell || !op.Leg {
 			continue
 		}
 		sold := true
 		o := f.orders[op.Order]
-		if o == nil { // a mutant does not look
+		if o == nil { // possible only with a mutant
 			continue
 		}
 		for _, line := range o.Lines {

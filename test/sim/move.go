@@ -11,26 +11,26 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// allocations is how many an event has here, the public one among them.
+// allocations is the number of allocations per event, including the public one.
 const allocations = 3
 
-// reach draws what a buyer may buy from.
-func (w *World) reach() uint64 {
+// randomAllocations returns a random allocation mask for a request, or 0 in seeds without moves.
+func (w *World) randomAllocations() uint64 {
 	if !w.plan.moves {
 		return 0
 	}
 	return w.rng.Uint64N(1 << allocations)
 }
 
-// organise is an organiser who moves stock while the faults last. Any process runs the moves that have not ended, so
-// often several at once.
-func (w *World) organise() {
-	w.after(w.between(20*time.Millisecond, 200*time.Millisecond), w.organise)
-	if !w.calm && w.chance(2) {
+// scheduleMoves periodically creates allocation moves until the faults end. It also runs each unfinished move on a
+// random process, so a move often runs on several at once.
+func (w *World) scheduleMoves() {
+	w.after(w.between(20*time.Millisecond, 200*time.Millisecond), w.scheduleMoves)
+	if !w.healed && w.chance(2) {
 		w.ledger.MoveInsert(w.newMove())
 	}
 	for _, m := range w.ledger.moves {
-		if p := w.anybody(); p != nil && !m.done {
+		if p := w.randomProcess(); p != nil && !m.done {
 			p.deliver(func() { p.runMove(m) })
 		}
 	}
@@ -39,7 +39,7 @@ func (w *World) organise() {
 func (w *World) newMove() owner.Move {
 	w.ids++
 	event := w.catalog[w.rng.IntN(len(w.catalog))].Event
-	m := owner.Move{ID: number(8, w.ids), Event: event, Quantity: w.rng.Int32N(7)}
+	m := owner.Move{ID: makeID(8, w.ids), Event: event, Quantity: w.rng.Int32N(7)}
 	from := stock.Allocation(w.rng.IntN(allocations))
 	to := (from + 1 + stock.Allocation(w.rng.IntN(allocations-1))) % allocations
 	for _, ref := range w.catalog {
@@ -48,7 +48,7 @@ func (w *World) newMove() owner.Move {
 			continue
 		}
 		step := owner.MoveStep{Segment: ref.Segment, Allot: stock.Allot{To: to, From: from.Mask()}}
-		for _, share := range w.refs(event, ref.Segment) {
+		for _, share := range w.areaShards(event, ref.Segment) {
 			step.Shares = append(step.Shares, share.Segment)
 		}
 		if s.area && w.chance(3) {
@@ -69,7 +69,7 @@ func (w *World) newMove() owner.Move {
 func (p *process) runMove(m *moveRow) {
 	p.run(func(ctx context.Context, t *task) {
 		if m.Run(ctx, areas{p}) == nil {
-			_ = t.note(func() {
+			_ = t.exec(func() {
 				m.done = true
 				p.w.check.moveEnded(m)
 			})
@@ -81,7 +81,7 @@ func (p areas) Moved(ctx context.Context, id uuid.UUID) (map[stock.SegmentNo]int
 	return read(taskOf(ctx), func() (map[stock.SegmentNo]int32, error) {
 		m := p.w.ledger.moveOf(id)
 		if len(m.moved) > 0 && len(m.moved) < len(m.Steps) {
-			p.w.some[SawMoveResumed]++
+			p.w.seen[SawMoveResumed]++
 		}
 		return maps.Clone(m.moved), nil
 	})

@@ -1,73 +1,72 @@
 package sim
 
-// Mutant is one thing that is wrong on purpose. The simulator has to notice each; what it does not notice it does not
-// prove. These are wrong in the simulated ledger, in the simulated driver or in the simulated clients; package mutants
-// has those of the product's code.
+// Mutant names a deliberate bug in the simulated ledger, driver or clients. The simulator must detect each one, which
+// shows that its checks are effective. Package mutants has the mutants of the product's code.
 type Mutant string
 
-// The mutants of the ledger and of what drives the cores. The protocol that each of them breaks is in docs/internals/design.md.
+// Mutants of the ledger and the driver. docs/internals/design.md describes the protocols that they break.
 const (
 	NoMutant               Mutant = ""
-	NoFence                Mutant = "no-fence"                  // a flush is applied whoever owns the partition
-	FenceWithoutLock       Mutant = "fence-without-lock"        // ownership is read when the flush begins and not locked
-	LoadBeforeBump         Mutant = "load-before-bump"          // claim and load in one statement: the load sees the past
-	WallClockExpiry        Mutant = "wall-clock-expiry"         // a node goes by its machine's clock
-	FullLifeOnReplay       Mutant = "full-life-on-replay"       // a repeated request is told the full life of its hold
-	UnpinWithoutOrderCheck Mutant = "unpin-without-order-check" // seats are unpinned whatever their order is
-	PinWithoutAttempt      Mutant = "pin-without-attempt"       // a pin counts for whatever attempt is being paid
-	SellWithoutOrderCheck  Mutant = "sell-without-order-check"  // seats are sold whatever their order is
-	DecideWithoutPins      Mutant = "decide-without-pins"       // an order is paid without a look at its seats
+	NoFence                Mutant = "no-fence"                  // a flush skips the ownership check
+	FenceWithoutLock       Mutant = "fence-without-lock"        // ownership is checked early, without a lock
+	LoadBeforeBump         Mutant = "load-before-bump"          // the load uses a snapshot from before the claim
+	WallClockExpiry        Mutant = "wall-clock-expiry"         // a node uses its own wall clock
+	FullLifeOnReplay       Mutant = "full-life-on-replay"       // a replay reports the hold's full TTL
+	UnpinWithoutOrderCheck Mutant = "unpin-without-order-check" // unpin ignores the order's state
+	PinWithoutAttempt      Mutant = "pin-without-attempt"       // pin ignores the attempt number
+	SellWithoutOrderCheck  Mutant = "sell-without-order-check"  // sell ignores the order's state
+	DecideWithoutPins      Mutant = "decide-without-pins"       // an order is paid without checking its pins
 	DecideOnOldSnapshot    Mutant = "decide-on-old-snapshot"    // the pins are read before the order is locked
-	FirstCounterUnchecked  Mutant = "first-counter-unchecked"   // the first hold of a buyer is not compared with the limit
-	CounterLeaked          Mutant = "counter-leaked"            // a hold that is refused keeps its count
-	RefusalsLost           Mutant = "refusals-lost-on-resend"   // a resend is told that everything was applied
-	// a resend is recognised by its number and not by its batch
+	FirstCounterUnchecked  Mutant = "first-counter-unchecked"   // a buyer's first hold skips the limit check
+	CounterLeaked          Mutant = "counter-leaked"            // a rejected hold still counts against limits
+	RefusalsLost           Mutant = "refusals-lost-on-resend"   // a resend reports every operation as applied
+	// ResendBySeqOnly identifies a resend by its sequence number and ignores the batch ID.
 	ResendBySeqOnly Mutant = "resend-by-seq-only"
-	GrantTakenTwice Mutant = "grant-taken-twice" // capacity is credited whenever it is asked for
-	// the home speaks for the area, and nobody looks at the others
+	GrantTakenTwice Mutant = "grant-taken-twice" // a capacity transfer is credited on every retry
+	// SoldOutOfOneSegment reports an area as sold out without checking its other shards.
 	SoldOutOfOneSegment Mutant = "sold-out-of-one-segment"
-	StepTakenTwice      Mutant = "step-taken-twice" // a segment moves stock whenever it is asked to
+	StepTakenTwice      Mutant = "step-taken-twice" // a move step is applied on every retry
 )
 
-// Those of holds over several segments.
+// Mutants of multi-segment holds.
 const (
-	LegAfterDrop    Mutant = "leg-accepted-after-dropped" // seats are taken for a hold whoever is trying it, or nobody
-	UnlegWithoutRow Mutant = "leg-freed-without-its-row"  // a leg is freed without a look at its hold
-	LegExpires      Mutant = "leg-expires-by-itself"      // a leg goes by a deadline of its own, and the ledger lets it
-	// a leg that was refused is left out, and the ledger does not count
+	LegAfterDrop    Mutant = "leg-accepted-after-dropped" // a leg is taken outside the hold's current try
+	UnlegWithoutRow Mutant = "leg-freed-without-its-row"  // a leg is freed without checking its hold
+	LegExpires      Mutant = "leg-expires-by-itself"      // a leg expires independently of its hold
+	// CommitWithoutLegs commits a hold although one of its legs was rejected.
 	CommitWithoutLegs Mutant = "commit-without-legs"
-	CommitAfterDrop   Mutant = "held-after-dropped"         // a hold that was dropped is held after all
-	DroppedKeepsCount Mutant = "dropped-keeps-its-count"    // a hold that was dropped goes on counting against limits
+	CommitAfterDrop   Mutant = "held-after-dropped"         // a dropped hold can still commit
+	DroppedKeepsCount Mutant = "dropped-keeps-its-count"    // a dropped hold still counts against limits
 	OrderOnEndedHold  Mutant = "order-beside-an-ended-hold" // an order is opened on a hold that has ended
-	// a hold that is dropped or ends gives everything back but its documents
+	// DocumentsKept does not release document quotas when a hold is dropped or ends.
 	DocumentsKept Mutant = "documents-kept-when-dropped"
-	// a leg is taken, and which seats the documents stand for is not written down
+	// DocumentsUnnamed takes a leg without assigning its documents to seats.
 	DocumentsUnnamed Mutant = "documents-without-seats"
 )
 
-// Those of refunds, late payments and events that are cancelled.
+// Mutants of refunds, late payments and event cancellation.
 const (
-	// of several lines that are given back one ends, and the money is that of all
+	// RefundEndsOneLine refunds the price of several lines but marks only one as refunded.
 	RefundEndsOneLine Mutant = "refund-ends-one-line"
-	RefundedTooSoon   Mutant = "refunded-before-it-is-sent"  // an order is through with its refunds when the first is sent
-	UnsellWithoutLine Mutant = "seats-back-without-a-refund" // sold seats come back whatever their lines are
-	MassSkipsWide     Mutant = "mass-refund-skips-wide"      // the orders of holds over several segments are left out
-	// it has finished when nothing is paid for, whatever may still be
+	RefundedTooSoon   Mutant = "refunded-before-it-is-sent"  // refunding ends when the first refund is sent
+	UnsellWithoutLine Mutant = "seats-back-without-a-refund" // seats of unrefunded lines are released
+	MassSkipsWide     Mutant = "mass-refund-skips-wide"      // a mass refund skips multi-segment orders
+	// MassEndsEarly finishes a mass refund while payments or refunds are still in progress.
 	MassEndsEarly Mutant = "mass-refund-ends-early"
-	// an order looks for seats, and its money is given back meanwhile
+	// LateStillVoided voids a late payment while its order is looking for seats.
 	LateStillVoided Mutant = "late-payment-still-voided"
-	// an order looks for seats while those come back that it had been sold
+	// LateBeforeUnsold reopens an order before its previously sold seats are released.
 	LateBeforeUnsold Mutant = "late-before-it-is-unsold"
-	LateKeepsMoney   Mutant = "late-payment-keeps-money" // no seats could be had, and nobody sends the money
+	LateKeepsMoney   Mutant = "late-payment-keeps-money" // a late payment that gets no seats is not refunded
 )
 
-// Those of loss detection, the halt and the recovery.
+// Mutants of loss detection, the halt and the recovery.
 const (
 	NoBarrier              Mutant = "no-barrier"               // a process does not request the marks of witnesses
-	OnlyMembersWitness     Mutant = "only-members-witness"     // the owners of recent sessions are no witnesses
+	OnlyMembersWitness     Mutant = "only-members-witness"     // owners of recent sessions are not witnesses
 	RenewalBeforeCheck     Mutant = "renewal-before-check"     // the renewal replaces marks that were not compared yet
 	FlushNotMarked         Mutant = "flush-not-marked"         // only renewals leave a mark
-	ResultAfterReset       Mutant = "result-after-reset"       // a response counts although its epoch has ended
+	ResultAfterReset       Mutant = "result-after-reset"       // a response from an old epoch is accepted
 	PeerServerIgnored      Mutant = "peer-server-ignored"      // a peer on another server causes no reset
 	FlushIgnoresHalt       Mutant = "flush-ignores-halt"       // only the nodes enforce the halt
 	OrdersIgnoreHalt       Mutant = "orders-ignore-halt"       // orders are decided and issued during a halt
@@ -77,7 +76,7 @@ const (
 	QuarantineIgnored      Mutant = "quarantine-ignored"       // the flush accepts seats in quarantine
 )
 
-// Mutants are all of them.
+// Mutants lists all mutants of the simulated components.
 var Mutants = []Mutant{
 	NoFence, FenceWithoutLock, LoadBeforeBump, WallClockExpiry, FullLifeOnReplay, UnpinWithoutOrderCheck,
 	PinWithoutAttempt, SellWithoutOrderCheck,

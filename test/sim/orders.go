@@ -10,7 +10,8 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// The transactions that a task asks of the simulated ledger, with what the checker has to see in each.
+// This file implements the ledger methods of steps.World. Each runs a transaction on the simulated ledger and notifies
+// the checker.
 
 func (t *task) Get(_ context.Context, id uuid.UUID) (steps.Order, error) {
 	return read(t, func() (o steps.Order, err error) {
@@ -39,7 +40,7 @@ func (t *task) Hold(_ context.Context, id uuid.UUID) (steps.Hold, error) {
 			}
 		}
 		if hold.Sold > 0 {
-			t.w.some[SawSoldBefore]++
+			t.w.seen[SawSoldBefore]++
 		}
 		return hold, nil
 	})
@@ -49,18 +50,18 @@ func (t *task) PaymentBegin(_ context.Context, id uuid.UUID, attempts int32, unt
 	return write(t, id, func() (int32, error) {
 		attempt, err := t.w.ledger.PaymentBegin(id, attempts, until.UnixMilli(), now.UnixMilli())
 		if err == nil {
-			t.w.check.begun(id)
+			t.w.check.paymentBegan(id)
 		}
 		return attempt, err
 	})
 }
 
 func (t *task) PaymentInsert(_ context.Context, p steps.Payment) error {
-	return t.note(func() { t.w.ledger.PaymentInsert(p) })
+	return t.exec(func() { t.w.ledger.PaymentInsert(p) })
 }
 
 func (t *task) PaymentState(_ context.Context, id uuid.UUID, state string, _ time.Time) error {
-	return t.note(func() { t.w.ledger.PaymentState(id, state) })
+	return t.exec(func() { t.w.ledger.PaymentState(id, state) })
 }
 
 func (t *task) PaymentOf(_ context.Context, _, ref string) (*steps.Payment, error) {
@@ -99,14 +100,14 @@ func (t *task) OrderStuck(_ context.Context, id uuid.UUID, attempt int32, _ stri
 	})
 }
 
-// AskAgain does nothing: here the workers ask in each round.
+// AskAgain does nothing, because the simulated workers poll in every round.
 func (t *task) AskAgain(context.Context, uuid.UUID, time.Duration) error { return nil }
 
 func (t *task) CaptureFail(_ context.Context, id, payment uuid.UUID, _ string, now time.Time) (bool, error) {
 	return write(t, id, func() (bool, error) {
 		ended, err := t.w.ledger.CaptureFail(id, payment, now.UnixMilli())
 		if ended {
-			t.w.check.unsold(id)
+			t.w.check.captureFailed(id)
 		}
 		return ended, err
 	})
@@ -133,13 +134,13 @@ func (t *task) RefundSent(_ context.Context, id uuid.UUID, now time.Time) (bool,
 	about := t.orderOfRefund(id)
 	return write(t, about, func() (bool, error) {
 		sent, err := t.w.ledger.RefundSent(id, now.UnixMilli())
-		t.w.check.sentBack(about)
+		t.w.check.checkRefundsSent(about)
 		return sent, err
 	})
 }
 
 func (t *task) RefundVoided(_ context.Context, id uuid.UUID, now time.Time) (bool, error) {
-	t.w.some[SawRefundVoided]++
+	t.w.seen[SawRefundVoided]++
 	return write(t, t.orderOfRefund(id), func() (bool, error) {
 		return t.w.ledger.RefundVoided(id, now.UnixMilli())
 	})
@@ -153,7 +154,7 @@ func (t *task) orderOfRefund(id uuid.UUID) uuid.UUID {
 	return noID
 }
 
-// OrphanRefunded does nothing: the journal of money is not simulated.
+// OrphanRefunded does nothing, because accounting postings are not simulated.
 func (t *task) OrphanRefunded(context.Context, string, string, int64, string, time.Time) error {
 	return nil
 }
@@ -172,28 +173,28 @@ func (t *task) LatePayment(_ context.Context, id uuid.UUID) (*steps.LatePayment,
 	})
 }
 
-// LateCategories are all: to a buyer here one seat is as good as another.
+// LateCategories returns all categories: simulated buyers accept any seat.
 func (t *task) LateCategories(context.Context, uuid.UUID) ([]int16, error) { return []int16{0, 1}, nil }
 
 func (t *task) LateAdopt(_ context.Context, id uuid.UUID, attempt int32, hold uuid.UUID, seats []stock.SeatID,
 	_ time.Time) (bool, error) {
 	return write(t, id, func() (bool, error) {
 		code := t.w.ledger.LateAdopt(id, attempt, hold, seats)
-		return t.adopts(id, code, SawLateSame), nil
+		return t.recordAdoption(id, code, SawLateSame), nil
 	})
 }
 
-// adopts notes whether an order has taken a hold over.
-func (t *task) adopts(id uuid.UUID, code int32, saw Sight) bool {
+// recordAdoption checks the result of adopting a hold, and reports whether the adoption succeeded.
+func (t *task) recordAdoption(id uuid.UUID, code int32, saw Scenario) bool {
 	t.w.check.adopted(id, code)
 	if code > adoptedBefore {
 		return false
 	}
-	t.w.some[saw]++
+	t.w.seen[saw]++
 	return true
 }
 
-// LateOffer offers other seats; the buyer says yes or no, or nothing.
+// LateOffer offers alternative seats. The buyer later accepts, declines or ignores the offer at random.
 func (t *task) LateOffer(_ context.Context, id uuid.UUID, attempt int32, hold uuid.UUID, seats []stock.SeatID,
 	until time.Time) (bool, error) {
 	offered, err := write(t, id, func() (bool, error) {
@@ -202,7 +203,7 @@ func (t *task) LateOffer(_ context.Context, id uuid.UUID, attempt int32, hold uu
 	if w := t.w; offered && !w.chance(4) {
 		yes := !w.chance(3)
 		w.after(w.between(20*time.Millisecond, 600*time.Millisecond), func() {
-			if p := w.anybody(); p != nil {
+			if p := w.randomProcess(); p != nil {
 				p.deliver(func() { p.run(func(ctx context.Context, t *task) { _, _ = t.AnswerOffer(ctx, id, yes) }) })
 			}
 		})
@@ -213,7 +214,7 @@ func (t *task) LateOffer(_ context.Context, id uuid.UUID, attempt int32, hold uu
 func (t *task) LateAccept(_ context.Context, id uuid.UUID, now time.Time) (int32, error) {
 	return write(t, id, func() (int32, error) {
 		code := t.w.ledger.LateAccept(id, now.UnixMilli())
-		t.adopts(id, code, SawLateAccepted)
+		t.recordAdoption(id, code, SawLateAccepted)
 		return code, nil
 	})
 }
@@ -240,29 +241,29 @@ func (t *task) LateReturn(_ context.Context, id uuid.UUID, attempt int32, _ stri
 	})
 }
 
-// Tell keeps what the provider said when it was asked.
+// Tell applies a payment status that was polled from the provider.
 func (t *task) Tell(ctx context.Context, p *steps.Payment, how string, is steps.Status) (int16, error) {
 	if is.State == steps.PaymentFailed {
 		t.w.check.paymentClosed(p)
 	}
-	v, err := t.take(ctx, Fact{ID: how + ":" + p.ProviderRef + ":" + is.State, Ref: p.ProviderRef, Kind: is.State,
+	v, err := t.applyFact(ctx, Fact{ID: how + ":" + p.ProviderRef + ":" + is.State, Ref: p.ProviderRef, Kind: is.State,
 		Amount: is.Amount})
 	return v.Code, err
 }
 
-// take commits a fact and does what follows from it at once. During a halt it only stores the fact.
-func (t *task) take(ctx context.Context, f Fact) (v Verdict, err error) {
+// applyFact commits a provider event and starts its follow-up steps. During a halt it only stores the event.
+func (t *task) applyFact(ctx context.Context, f Fact) (v Verdict, err error) {
 	var id uuid.UUID
 	var before map[uuid.UUID]int
 	if l := t.w.ledger; l.payments[l.byRef[f.Ref]] != nil {
 		pay := l.payments[l.byRef[f.Ref]]
-		if id = pay.OrderID; l.wrong == DecideOnOldSnapshot {
+		if id = pay.OrderID; l.mutant == DecideOnOldSnapshot {
 			before = map[uuid.UUID]int{id: l.pinned(l.orders[id], pay.Attempt)}
 		}
 	}
 	v, err = transact(t, t.lockOrder(id), func() (v Verdict, err error) {
 		l, truth := t.w.ledger, t.w.check.pins(f.Ref)
-		if l.halted && l.wrong != OrdersIgnoreHalt {
+		if l.halted && l.mutant != OrdersIgnoreHalt {
 			l.deferred = append(l.deferred, f)
 			return Verdict{Code: steps.FactNothing}, nil
 		}
@@ -274,20 +275,20 @@ func (t *task) take(ctx context.Context, f Fact) (v Verdict, err error) {
 		}
 		if err == nil {
 			v = all[0]
-			t.w.check.decided(f, v, truth)
+			t.w.check.checkVerdict(f, v, truth)
 		}
 		return v, err
 	})
 	if err == nil {
 		if v.Code == steps.FactLate {
-			t.w.some[SawPaidLate]++
+			t.w.seen[SawPaidLate]++
 		}
 		t.Told(ctx, v.Code, v.Order)
 	}
 	return v, err
 }
 
-// LateAllocations are all that the order's seats are in.
+// LateAllocations returns the mask of the allocations that contain the order's seats.
 func (t *task) LateAllocations(_ context.Context, id uuid.UUID) (mask int64, err error) {
 	o := t.w.ledger.orders[id]
 	if o == nil {

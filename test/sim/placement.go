@@ -22,7 +22,7 @@ func (p *process) newPlacer() *placement.Placer {
 // requests the best available seats of the whole event.
 func (t *task) placeHold(ctx context.Context, cmd stock.Command) (stock.Answer, error) {
 	if t.view.halted {
-		return stock.Answer{}, errAway
+		return stock.Answer{}, errUnavailable
 	}
 	ev := placement.Event{Number: cmd.Event, MaxTTL: time.Duration(cmd.MaxTTL) * time.Millisecond,
 		HasAllocations: t.w.plan.moves, OpenAllocations: stock.Public.Mask(), Layout: eventLayout{t.w, cmd.Event}}
@@ -58,7 +58,7 @@ func (l eventLayout) Primary(no stock.SegmentNo) (placement.Segment, bool) {
 	case row == nil:
 		return placement.Segment{}, false
 	case row.area:
-		return placement.Segment{No: row.home, Area: true, Sharded: l.w.refs(l.event, no) != nil, Categories: 1}, true
+		return placement.Segment{No: row.home, Area: true, Sharded: l.w.areaShards(l.event, no) != nil, Categories: 1}, true
 	}
 	return placement.Segment{No: no, Categories: l.w.hallOf(no).Categories()}, true
 }
@@ -76,12 +76,12 @@ type placementBackend struct {
 }
 
 func (placementBackend) Do(ctx context.Context, cmd stock.Command) (stock.Answer, error) {
-	return taskOf(ctx).ask(cmd)
+	return taskOf(ctx).doAndWait(cmd)
 }
 
 func (b placementBackend) DoInArea(ctx context.Context, event stock.EventID, primary stock.SegmentNo,
 	command func(stock.SegmentNo) stock.Command) (stock.Answer, error) {
-	refs, quantity := b.w.refs(event, primary), command(primary).Ask.Quantity
+	refs, quantity := b.w.areaShards(event, primary), command(primary).Ask.Quantity
 	var likely []stock.SegmentNo
 	for _, r := range refs {
 		if c, known := b.w.counts[segmentKey{r.Event, r.Segment}]; !known || c.Free >= quantity {
@@ -96,7 +96,7 @@ func (b placementBackend) HoldWide(ctx context.Context, hold stock.WideHold, leg
 	_ time.Duration) (stock.Answer, error) {
 	answer, err := taskOf(ctx).coordinate(&owner.Wide{Hold: hold, Legs: legs})
 	if err == nil && answer.Code == stock.CodeOK {
-		b.w.some[SawPartySplit]++
+		b.w.seen[SawPartySplit]++
 	}
 	return answer, err
 }
@@ -141,7 +141,7 @@ func (b placementBackend) Counts(ev placement.Event, allocations uint64) (map[st
 
 // SeatStates is needed only for the waitlist.
 func (placementBackend) SeatStates(context.Context, stock.EventID, stock.SegmentNo, uint64) ([]stock.State, error) {
-	return nil, errAway
+	return nil, errUnavailable
 }
 
 func (b placementBackend) FindRecord(ctx context.Context, scope, key uuid.UUID) (placement.Record, bool, error) {
@@ -155,7 +155,7 @@ func (b placementBackend) FindRecord(ctx context.Context, scope, key uuid.UUID) 
 	if record == nil {
 		return placement.Record{}, false, err
 	}
-	b.w.some[SawRecordReplayed]++
+	b.w.seen[SawRecordReplayed]++
 	return *record, true, nil
 }
 
@@ -175,7 +175,7 @@ func (b placementBackend) Find(ctx context.Context, id uuid.UUID) (stock.HoldVie
 	if view == nil {
 		return stock.HoldView{}, false, err
 	}
-	t.left = t.leftOf(view)
+	t.remainingMs = t.remainingTTL(view)
 	return *view, true, nil
 }
 
@@ -183,7 +183,7 @@ func (b placementBackend) Find(ctx context.Context, id uuid.UUID) (stock.HoldVie
 // reordered; the state with the highest epoch and sequence number wins.
 func (p *process) publishAvailability(e owner.Changed) {
 	states := slices.Clone(e.Segments)
-	p.w.after(p.w.hop(), func() {
+	p.w.after(p.w.networkDelay(), func() {
 		for _, s := range states {
 			key := segmentKey{s.Event, s.Segment}
 			if old := p.w.published[key]; s.Epoch > old.Epoch || s.Epoch == old.Epoch && s.Seq >= old.Seq {

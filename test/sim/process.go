@@ -14,51 +14,51 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// Times of the simulated cluster: shorter than the product's defaults, in the same proportions, so that a short run
-// sees many of each.
+// Timeouts of the simulated cluster. They are scaled down from the product's defaults, so that each expires many times
+// in a short run.
 const (
-	sessionTTL  = 900 * time.Millisecond
-	holdTTL     = int64(1500) // ms
-	holdMaxTTL  = int64(3000) // ms
-	queueWait   = 500 * time.Millisecond
-	flushGiveUp = 400 * time.Millisecond
-	callGiveUp  = 450 * time.Millisecond // sessions, claims, loads
-	hopPause    = 20 * time.Millisecond
-	stragglers  = 50 * time.Millisecond
+	sessionTTL      = 900 * time.Millisecond
+	holdTTL         = int64(1500) // ms
+	holdMaxTTL      = int64(3000) // ms
+	queueWait       = 500 * time.Millisecond
+	flushTimeout    = 400 * time.Millisecond
+	callTimeout     = 450 * time.Millisecond // sessions, claims, loads
+	routeRetryDelay = 20 * time.Millisecond
+	exitDelay       = 50 * time.Millisecond
 )
 
-// process is one run of a node. It drives a core as stockd/node does: the same effects lead to the same calls in the
-// same order.
+// process is one run of a node. It drives an owner.Core as stockd/node does, making the same calls in the same order
+// for each effect.
 type process struct {
 	w    *World
-	id   string // the node's
-	name string // the run's
+	id   string // node ID
+	name string // unique per process, for traces
 	core *owner.Core
 
 	placer *placement.Placer
 
-	boot  time.Duration
-	drift int64         // ‰ by which its monotonic clock is fast
-	clock *owner.Clock  // starts with the machine's time
-	wrong time.Duration // by which that is ahead
+	boot      time.Duration
+	drift     int64         // monotonic clock drift in parts per thousand
+	clock     *owner.Clock  // initialised from the machine's wall clock
+	clockSkew time.Duration // offset of the machine's wall clock
 
 	dead, paused, leaving bool
 	peerCut, dbCut        bool
-	later                 []func() // what waits for a paused process
+	deferred              []func() // events queued while paused
 	wakeAt                time.Duration
 
-	on           map[stock.PartitionID]int64 // served, with the epoch
+	served       map[stock.PartitionID]int64 // epoch of each served partition
 	table        map[stock.PartitionID]route
-	sessions     []owner.Effect // one after the other
+	sessions     []owner.Effect // queued session calls, run sequentially
 	busy         bool
 	requests     uint64
 	waiters      map[uint64]func(owner.Reply)
 	follow       map[uuid.UUID]bool
 	session      int64
-	untaken      map[uuid.UUID]bool                // grants that were on their way at the last look
-	pause        map[segmentKey]time.Duration      // a segment's grants wait until then
-	gathers      map[segmentKey][]func(whole bool) // who waits for the next gathering of an area
-	coordinating int                               // holds over several segments that it tries
+	untaken      map[uuid.UUID]bool                // transfers in flight at the last poll
+	pause        map[segmentKey]time.Duration      // earliest time of a segment's next transfer
+	gathers      map[segmentKey][]func(whole bool) // callers waiting for an area's next consolidation
+	coordinating int                               // multi-segment holds in progress
 
 	runID       uuid.UUID
 	members     []string // its gossip view
@@ -75,13 +75,13 @@ type process struct {
 	truth       processTruth
 }
 
-// route is a node that has a partition, by its id: its address is that of the process which the gossip knows.
+// route identifies a partition's owner by node ID. World.processOf resolves the ID to a process.
 type route struct {
 	epoch int64
 	node  string
 }
 
-// start runs a node, possibly while another process of it runs.
+// boot starts a process for a node, even if the node already has one.
 func (w *World) boot(id string) *process {
 	core, err := owner.New(owner.Config{
 		Node: id, SessionTTL: sessionTTL, QueueWait: queueWait, ClaimEvery: 40 * time.Millisecond,
@@ -92,87 +92,88 @@ func (w *World) boot(id string) *process {
 	if err != nil {
 		panic(err) // the settings are fixed
 	}
-	wrong := w.between(-w.plan.skew, w.plan.skew)
-	if wrong.Abs() > time.Second {
-		w.some[SawWrongClock]++
+	skew := w.between(-w.plan.skew, w.plan.skew)
+	if skew.Abs() > time.Second {
+		w.seen[SawWrongClock]++
 	}
 	p := &process{
 		w: w, id: id, name: fmt.Sprintf("%s.%d", id, len(w.procs)+1), core: core, boot: w.now, drift: w.rng.Int64N(9) - 4,
-		clock: owner.NewClock(time.UnixMilli(wallStart).Add(w.now + wrong)), wrong: wrong, on: map[stock.PartitionID]int64{},
+		clock: owner.NewClock(time.UnixMilli(wallStart).Add(w.now + skew)), clockSkew: skew,
+		served:  map[stock.PartitionID]int64{},
 		table:   map[stock.PartitionID]route{},
 		waiters: map[uint64]func(owner.Reply){}, follow: map[uuid.UUID]bool{},
 		untaken: map[uuid.UUID]bool{}, pause: map[segmentKey]time.Duration{}, gathers: map[segmentKey][]func(whole bool){},
-		runID: number(11, uint64(len(w.procs))), conn: &conn{}, peerServers: map[string]string{},
+		runID: makeID(11, uint64(len(w.procs))), conn: &conn{}, peerServers: map[string]string{},
 		truth: processTruth{contact: map[*process]time.Duration{}, memory: map[seatKey]heldSale{}},
 	}
 	p.placer = p.newPlacer()
 	p.tracker = witness.NewTracker(id, p.runID)
-	// A node asks for the time before it does anything else.
+	// A node reads the database clock before it does anything else.
 	trip := w.between(time.Millisecond, 20*time.Millisecond)
 	p.clock.Reading(-trip, 0, time.UnixMicro(w.clock()).Add(-w.between(0, trip)))
 	w.procs = append(w.procs, p)
-	w.say(p.name, "starts")
-	p.give(owner.Segments{All: w.kept()})
-	w.after(w.between(0, tidyEvery), p.tidy)
-	w.after(w.between(0, sharesEvery), p.keepShares)
+	w.tracef(p.name, "starts")
+	p.step(owner.Segments{All: w.activeSegments()})
+	w.after(w.between(0, sweepEvery), p.sweep)
+	w.after(w.between(0, sharesEvery), p.balanceShards)
 	w.after(w.between(0, marksEvery), p.sendMarks)
 	return p
 }
 
-// mono is the process's monotonic clock: it may be a little fast or slow.
+// mono returns the process's monotonic clock, which drifts slightly.
 func (p *process) mono() time.Duration {
 	d := p.w.now - p.boot
 	return d + d*time.Duration(p.drift)/1000
 }
 
-// wall is the ledger's time as the process knows it, Unix ms.
+// wall returns the process's estimate of the database time, in Unix milliseconds.
 func (p *process) wall() int64 {
-	if p.w.wrong == WallClockExpiry {
-		return wallStart + (p.w.now + p.wrong).Milliseconds()
+	if p.w.mutant == WallClockExpiry {
+		return wallStart + (p.w.now + p.clockSkew).Milliseconds()
 	}
 	return p.clock.At(p.mono()).UnixMilli()
 }
 
-// clockError is how far the clock of any process may be from the database's.
-func (w *World) clockError() (most time.Duration) {
+// clockError returns the largest error bound of any live process's estimate of the database time.
+func (w *World) clockError() (bound time.Duration) {
 	for _, p := range w.alive() {
-		most = max(most, p.clock.Error(p.mono()))
+		bound = max(bound, p.clock.Error(p.mono()))
 	}
-	return most
+	return bound
 }
 
-// deliver does something in the process: at once, when it goes on after a pause, or never.
+// deliver runs do in the process. The call is deferred if the process is paused, and dropped if it is dead.
 func (p *process) deliver(do func()) {
 	switch {
 	case p.dead:
 	case p.paused:
-		p.later = append(p.later, do)
+		p.deferred = append(p.deferred, do)
 	default:
 		do()
 	}
 }
 
-// give hands an input to the core and starts what its effects ask for.
-func (p *process) give(in owner.Input) {
+// step passes an input to the core and executes the resulting effects.
+func (p *process) step(in owner.Input) {
 	p.deliver(func() {
 		if len(p.w.fails) > 0 {
 			return
 		}
 		p.protectEvidence(in)
 		effects := p.core.Step(owner.Now{Mono: p.mono(), Wall: p.wall()}, in)
-		if _, opened := in.(owner.SessionOpened); opened { // after a reset the core may have opened two, and keeps one
+		if _, opened := in.(owner.SessionOpened); opened { // after a reset the core may open two and keep one
 			p.session = p.core.Status().Session
 		}
 		for _, effect := range effects {
 			p.execute(effect)
 		}
-		p.w.check.stepped(p)
-		p.wake()
+		p.w.check.checkLease(p)
+		p.scheduleTick()
 	})
 }
 
-// wake sends a tick when the core asks for one.
-func (p *process) wake() {
+// scheduleTick schedules a tick for the core's next wake-up time, unless an earlier one is pending.
+func (p *process) scheduleTick() {
 	wait := p.core.NextWake() - p.mono()
 	at := p.w.now + max(wait-wait*time.Duration(p.drift)/1000, 50*time.Microsecond)
 	if p.wakeAt > p.w.now && p.wakeAt <= at {
@@ -181,25 +182,25 @@ func (p *process) wake() {
 	p.wakeAt = at
 	p.w.after(at-p.w.now, func() {
 		if p.wakeAt == at {
-			p.give(owner.Tick{})
+			p.step(owner.Tick{})
 		}
 	})
 }
 
-// learn is a view from the gossip.
-func (p *process) learn(members []string) {
+// setMembers passes a new gossip membership view to the core.
+func (p *process) setMembers(members []string) {
 	if p.w.tracing() {
-		p.w.say(p.name, "hears of %v", members)
+		p.w.tracef(p.name, "sees members %v", members)
 	}
 	p.members = members
 	p.w.loss.observeNetwork()
-	p.give(owner.View{Members: members})
-	for _, part := range slices.Sorted(maps.Keys(p.on)) { // those who have come have not heard it
-		p.announce(owner.PartEpoch{Part: part, Epoch: p.on[part]})
+	p.step(owner.View{Members: members})
+	for _, part := range slices.Sorted(maps.Keys(p.served)) { // new members missed earlier announcements
+		p.announce(owner.PartEpoch{Part: part, Epoch: p.served[part]})
 	}
 }
 
-// execute does what an effect asks for; it does not wait.
+// execute starts an effect without waiting for it to complete.
 func (p *process) execute(effect owner.Effect) {
 	switch e := effect.(type) {
 	case owner.SendFlush:
@@ -222,49 +223,50 @@ func (p *process) execute(effect owner.Effect) {
 	case owner.Nudge:
 		p.nudge(e)
 	case owner.Changed:
-		p.w.check.changed(e)
-		p.tellCounts(e)
+		p.w.check.checkCounts(e)
+		p.publishCounts(e)
 		p.publishAvailability(e)
 	case owner.FollowLegs:
 		p.followLegs(e)
 	case owner.Alarm:
-		if e.Kind != "reset" { // observeLedger has requested it
+		if e.Kind != "reset" { // resets are requested by observeLedger
 			p.w.fail("alarm %q of %s on partition %d: %s", e.Kind, p.name, e.Part, e.Text)
 		}
 	case owner.Stopped:
-		p.w.say(p.name, "has handed everything off and stops")
-		p.w.some[SawDrained]++
-		p.w.after(stragglers, func() { p.deliver(p.end) }) // until then the end of its session leaves
+		p.w.tracef(p.name, "has handed over all partitions and stops")
+		p.w.seen[SawDrained]++
+		p.w.after(exitDelay, func() { p.deliver(p.exit) }) // leave time to send the session's end
 	}
 }
 
-// end is the end of the process, orderly or not.
-func (p *process) end() {
+// exit terminates the process, after a crash or a graceful shutdown.
+func (p *process) exit() {
 	if p.coordinating > 0 {
-		p.w.some[SawCoordinatorDied]++
+		p.w.seen[SawCoordinatorDied]++
 	}
 	p.dead, p.diedAt = true, p.w.now
-	p.later = nil
+	p.deferred = nil
 	p.w.gossip()
 }
 
-// resume lets a paused process go on: it finds everything that came meanwhile, and its clock far ahead.
+// resume unpauses the process and delivers the events that were queued meanwhile.
 func (p *process) resume() {
 	p.paused = false
-	later := p.later
-	p.later = nil
+	later := p.deferred
+	p.deferred = nil
 	for _, do := range later {
 		p.deliver(do)
 	}
 }
 
-// leave sends a message once the process runs: what a paused process was about to send leaves when it goes on.
-func (p *process) leave(arrive func()) {
+// transmit sends a message and runs arrive after the network delay. If the process is paused first, the message is sent
+// when it resumes.
+func (p *process) transmit(arrive func()) {
 	p.w.after(p.w.between(0, 100*time.Microsecond), func() {
 		if p.paused {
-			p.w.some[SawHeldBack]++
+			p.w.seen[SawHeldBack]++
 		}
-		p.deliver(func() { p.w.after(p.w.hop(), arrive) })
+		p.deliver(func() { p.w.after(p.w.networkDelay(), arrive) })
 	})
 }
 
@@ -272,21 +274,21 @@ func (p *process) serving(e owner.Serving) {
 	for _, pe := range e.Parts {
 		switch {
 		case e.On:
-			p.on[pe.Part] = pe.Epoch
+			p.served[pe.Part] = pe.Epoch
 			p.table[pe.Part] = route{pe.Epoch, p.id}
 			p.announce(pe)
-			p.w.check.serves(p, pe)
-		case p.on[pe.Part] == pe.Epoch:
-			delete(p.on, pe.Part)
+			p.w.check.checkServing(p, pe)
+		case p.served[pe.Part] == pe.Epoch:
+			delete(p.served, pe.Part)
 			p.w.loss.tenureEnded(p, pe)
 		}
 	}
 	if p.w.tracing() {
-		p.w.say(p.name, "serves (%v) %v", e.On, e.Parts)
+		p.w.tracef(p.name, "serves (%v) %v", e.On, e.Parts)
 	}
 }
 
-// announce tells the others who owns a partition. It is advice; the higher epoch wins.
+// announce notifies the reachable peers that p owns a partition. This is only a routing hint; the higher epoch wins.
 func (p *process) announce(pe owner.PartEpoch) {
 	if !p.w.check.hasStock(pe.Part) {
 		return
@@ -298,9 +300,9 @@ func (p *process) announce(pe owner.PartEpoch) {
 		if known, ok := q.table[pe.Part]; !ok || pe.Epoch > known.epoch {
 			q.table[pe.Part] = route{pe.Epoch, p.id}
 		}
-		if mine := q.on[pe.Part]; mine > 0 && mine < pe.Epoch {
-			p.w.some[SawOvertaken]++
-			p.w.after(p.w.hop(), func() { q.give(owner.Overtaken{Parts: []owner.PartEpoch{pe}}) })
+		if mine := q.served[pe.Part]; mine > 0 && mine < pe.Epoch {
+			p.w.seen[SawOvertaken]++
+			p.w.after(p.w.networkDelay(), func() { q.step(owner.Overtaken{Parts: []owner.PartEpoch{pe}}) })
 		}
 	}
 }
@@ -308,12 +310,12 @@ func (p *process) announce(pe owner.PartEpoch) {
 func (p *process) nudge(e owner.Nudge) {
 	for _, q := range p.w.procs {
 		if q.id == e.Node && !q.dead && !q.peerCut && !p.peerCut {
-			p.leave(func() { q.give(owner.Nudged{Parts: e.Parts}) })
+			p.transmit(func() { q.step(owner.Nudged{Parts: e.Parts}) })
 		}
 	}
 }
 
-// reply answers whoever waits for a request.
+// reply passes the core's reply to the waiting caller.
 func (p *process) reply(r owner.Reply) {
 	then := p.waiters[r.ID]
 	if then == nil {
@@ -321,6 +323,6 @@ func (p *process) reply(r owner.Reply) {
 		return
 	}
 	delete(p.waiters, r.ID)
-	p.w.mix(r.ID, uint64(r.Problem), uint64(r.Answer.Code), uint64(r.Answer.Seq))
+	p.w.hashValues(r.ID, uint64(r.Problem), uint64(r.Answer.Code), uint64(r.Answer.Seq))
 	then(r)
 }

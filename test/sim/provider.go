@@ -10,34 +10,36 @@ import (
 	"ticketrush/stockd/order/steps"
 )
 
-// provider is a bank that is slow, late, double or silent. What it has in its books is the truth about money.
+// provider is a simulated payment provider that may time out, and may delay or duplicate webhooks. Its records are the
+// ground truth for payments.
 type provider struct {
 	w        *World
 	payments map[string]*charge
-	order    []string // of creation
+	order    []string // payment references in creation order
 }
 
-// charge is a payment in the provider's books.
+// charge is the provider's record of a payment.
 type charge struct {
 	Payment
-	state  string
-	amount int64
-	back   map[uuid.UUID]int64 // what was sent back, by refund
+	state   string
+	amount  int64
+	refunds map[uuid.UUID]int64 // amount by refund ID
 }
 
-// kept is what the provider has of a payment.
-func (c *charge) kept() int64 {
+// balance returns the captured amount minus refunds.
+func (c *charge) balance() int64 {
 	if c.state != steps.PaymentCaptured && c.state != steps.PaymentRefunded {
 		return 0
 	}
 	n := c.amount
-	for _, back := range c.back {
+	for _, back := range c.refunds {
 		n -= back
 	}
 	return n
 }
 
-// call reaches the provider and comes back, or not: then it may have been done.
+// call runs do at the provider and passes its result to then. After a timeout ok is false, and do may or may not have
+// run.
 func (b *provider) call(p *process, do func() bool, then func(done, ok bool)) {
 	answered := false
 	answer := func(done, ok bool) {
@@ -48,10 +50,10 @@ func (b *provider) call(p *process, do func() bool, then func(done, ok bool)) {
 			}
 		})
 	}
-	slow := b.w.plan.slowBank && !b.w.calm && b.w.chance(4)
-	p.leave(func() {
+	slow := b.w.plan.slowBank && !b.w.healed && b.w.chance(4)
+	p.transmit(func() {
 		if slow && b.w.chance(2) {
-			b.w.some[SawProviderSilent]++
+			b.w.seen[SawProviderSilent]++
 			if b.w.chance(2) {
 				do()
 			}
@@ -63,13 +65,13 @@ func (b *provider) call(p *process, do func() bool, then func(done, ok bool)) {
 		}
 		b.w.after(wait, func() {
 			done := do()
-			b.w.after(b.w.hop(), func() { answer(done, true) })
+			b.w.after(b.w.networkDelay(), func() { answer(done, true) })
 		})
 	})
-	b.w.after(callProver, func() { answer(false, false) })
+	b.w.after(providerTimeout, func() { answer(false, false) })
 }
 
-// create opens a payment; the same one twice is one. The buyer then decides, at once, late, or never.
+// create opens a payment and is idempotent. The buyer completes it promptly, late or never.
 func (b *provider) create(pay Payment, prompt bool) {
 	if b.payments[pay.ProviderRef] != nil {
 		return
@@ -83,15 +85,15 @@ func (b *provider) create(pay Payment, prompt bool) {
 	case n < 2:
 		wait = b.w.between(time.Second, 2500*time.Millisecond)
 	case n == 2:
-		return // never
-	case n == 3: // as the time is up
+		return // abandoned
+	case n == 3: // close to the payment deadline
 		wait = rules.PayFor + b.w.between(-50*time.Millisecond, 150*time.Millisecond)
 	}
-	b.w.after(wait, func() { b.buyer(pay.ProviderRef) })
+	b.w.after(wait, func() { b.resolvePayment(pay.ProviderRef) })
 }
 
-// buyer says yes or no, once.
-func (b *provider) buyer(ref string) {
+// resolvePayment randomly authorises, captures or declines an open payment, and schedules its webhooks.
+func (b *provider) resolvePayment(ref string) {
 	c := b.payments[ref]
 	if c.state != steps.PaymentCreated {
 		return
@@ -99,58 +101,58 @@ func (b *provider) buyer(ref string) {
 	switch b.w.rng.IntN(10) {
 	case 0, 1, 2:
 		c.state = steps.PaymentFailed
-		b.w.some[SawDeclined]++
+		b.w.seen[SawDeclined]++
 	case 3:
-		c.state = steps.PaymentCaptured // a bank that does not wait
+		c.state = steps.PaymentCaptured // immediate capture
 	default:
 		c.state = steps.PaymentAuthorized
 	}
 	if b.w.tracing() {
-		b.w.say("bank", "payment %.8s of order %.8v attempt %d is %s", ref, c.OrderID, c.Attempt, c.state)
+		b.w.tracef("bank", "payment %.8s of order %.8v attempt %d is %s", ref, c.OrderID, c.Attempt, c.state)
 	}
 	copies := 1
 	silent := b.w.plan.silentBank && b.w.chance(3)
 	if b.w.plan.doubleBank && b.w.chance(3) {
 		copies = 2 + b.w.rng.IntN(2)
-		b.w.some[SawDoubleWebhook]++
+		b.w.seen[SawDoubleWebhook]++
 	}
 	fact := Fact{ID: ref + ":" + c.state, Ref: ref, Kind: c.state, Amount: c.amount}
 	for range copies {
-		wait := b.w.hop()
+		wait := b.w.networkDelay()
 		if b.w.plan.lateBank && b.w.chance(3) {
 			wait = b.w.between(200*time.Millisecond, 2*time.Second)
-			b.w.some[SawLateWebhook]++
+			b.w.seen[SawLateWebhook]++
 		}
-		if silent { // says nothing until long after somebody has asked
+		if silent { // the webhook arrives long after nodes have polled
 			wait = b.w.between(3*time.Second, 5*time.Second)
-			b.w.some[SawSilentWebhook]++
+			b.w.seen[SawSilentWebhook]++
 		}
-		b.w.after(wait, func() { b.tell(fact, 8) })
+		b.w.after(wait, func() { b.sendWebhook(fact, 8) })
 	}
 }
 
-// tell sends a message to any node, again and again until one says that it is committed.
-func (b *provider) tell(f Fact, tries int) {
+// sendWebhook delivers an event to a random node, and retries until a node commits it or tries are used up.
+func (b *provider) sendWebhook(f Fact, tries int) {
 	if tries == 0 {
 		return
 	}
 	heard := false
-	if p := b.w.anybody(); p != nil {
+	if p := b.w.randomProcess(); p != nil {
 		p.deliver(func() {
 			p.run(func(ctx context.Context, t *task) {
-				_, err := t.take(ctx, f)
+				_, err := t.applyFact(ctx, f)
 				heard = heard || err == nil
 			})
 		})
 	}
 	b.w.after(400*time.Millisecond, func() {
 		if !heard {
-			b.tell(f, tries-1)
+			b.sendWebhook(f, tries-1)
 		}
 	})
 }
 
-// capture takes what was authorised; false: refused for good.
+// capture captures an authorised payment. It returns false if the capture is permanently declined.
 func (b *provider) capture(ref string) bool {
 	c := b.payments[ref]
 	switch c.state {
@@ -159,9 +161,9 @@ func (b *provider) capture(ref string) bool {
 	case steps.PaymentAuthorized:
 		if b.w.plan.refusesCapture && b.w.chance(6) {
 			c.state = steps.PaymentFailed
-			if b.w.plan.doubleBank { // and says once more, under another name, that it was authorised
+			if b.w.plan.doubleBank { // repeat the authorisation under a new event ID
 				again := Fact{ID: ref + ":again", Ref: ref, Kind: steps.PaymentAuthorized, Amount: c.amount}
-				b.w.after(b.w.between(0, 20*time.Millisecond), func() { b.tell(again, 8) })
+				b.w.after(b.w.between(0, 20*time.Millisecond), func() { b.sendWebhook(again, 8) })
 			}
 			return false
 		}
@@ -177,22 +179,22 @@ func (b *provider) void(ref string) bool {
 		return false
 	}
 	if c.state == steps.PaymentAuthorized {
-		b.w.some[SawLatePayment]++
+		b.w.seen[SawLatePayment]++
 	}
 	c.state = steps.PaymentVoided
 	return true
 }
 
-// refund sends money back: under one id once.
+// refund refunds part or all of a captured payment. It is idempotent per refund ID.
 func (b *provider) refund(ref string, id uuid.UUID, amount int64) bool {
 	c := b.payments[ref]
 	if c == nil || c.state != steps.PaymentCaptured && c.state != steps.PaymentRefunded {
 		return false
 	}
-	if c.back == nil {
-		c.back = map[uuid.UUID]int64{}
+	if c.refunds == nil {
+		c.refunds = map[uuid.UUID]int64{}
 	}
-	if c.back[id] = amount; c.kept() <= 0 {
+	if c.refunds[id] = amount; c.balance() <= 0 {
 		c.state = steps.PaymentRefunded
 	}
 	return true
@@ -201,20 +203,20 @@ func (b *provider) refund(ref string, id uuid.UUID, amount int64) bool {
 // bankName is the name of the only provider.
 const bankName = "bank"
 
-func (t *task) Provider(string) (steps.Provider, error) { return theBank{t}, nil }
+func (t *task) Provider(string) (steps.Provider, error) { return bankClient{t}, nil }
 
-// theBank is the provider, as a task reaches it.
-type theBank struct{ *task }
+// bankClient implements steps.Provider for a task.
+type bankClient struct{ *task }
 
-var errBank = errors.New("the bank says no")
+var errBank = errors.New("the provider rejected the request")
 
-// asks makes one call to the bank, which may refuse it.
-func (b theBank) asks(do func() bool) error {
-	var err error = errAway
+// invoke runs do at the provider. It returns errBank if do returns false, and errUnavailable after a timeout.
+func (b bankClient) invoke(do func() bool) error {
+	var err error = errUnavailable
 	b.await(func(back func()) {
 		b.w.provider.call(b.process, do, func(done, ok bool) {
 			if err = nil; !ok {
-				err = errAway
+				err = errUnavailable
 			} else if !done {
 				err = errBank
 			}
@@ -224,16 +226,16 @@ func (b theBank) asks(do func() bool) error {
 	return err
 }
 
-func (b theBank) Void(_ context.Context, ref string) error {
-	return b.asks(func() bool { return b.w.provider.void(ref) })
+func (b bankClient) Void(_ context.Context, ref string) error {
+	return b.invoke(func() bool { return b.w.provider.void(ref) })
 }
 
-func (b theBank) Refund(_ context.Context, ref string, id uuid.UUID, amount int64) error {
-	return b.asks(func() bool { return b.w.provider.refund(ref, id, amount) })
+func (b bankClient) Refund(_ context.Context, ref string, id uuid.UUID, amount int64) error {
+	return b.invoke(func() bool { return b.w.provider.refund(ref, id, amount) })
 }
 
-func (b theBank) Status(_ context.Context, ref string) (is steps.Status, err error) {
-	err = b.asks(func() bool {
+func (b bankClient) Status(_ context.Context, ref string) (is steps.Status, err error) {
+	err = b.invoke(func() bool {
 		c := b.w.provider.payments[ref]
 		is = steps.Status{State: c.state, Amount: c.amount}
 		return true
@@ -242,8 +244,8 @@ func (b theBank) Status(_ context.Context, ref string) (is steps.Status, err err
 }
 
 func (t *task) Capture(_ context.Context, p *steps.Payment) error {
-	err := theBank{t}.asks(func() bool {
-		t.w.check.captures(p.OrderID)
+	err := bankClient{t}.invoke(func() bool {
+		t.w.check.checkCapture(p.OrderID)
 		return t.w.provider.capture(p.ProviderRef)
 	})
 	if errors.Is(err, errBank) {
@@ -252,8 +254,8 @@ func (t *task) Capture(_ context.Context, p *steps.Payment) error {
 	return err
 }
 
-// CreatePayment creates a payment. A buyer whose seats are not pinned yet pays at once.
+// CreatePayment creates a payment at the provider. In an eager task the buyer pays immediately, racing with the pins.
 func (t *task) CreatePayment(_ context.Context, _ *steps.Order, p *steps.Payment, _ string) error {
 	p.ProviderRef = p.ID.String()
-	return theBank{t}.asks(func() bool { t.w.provider.create(*p, t.eager); return true })
+	return bankClient{t}.invoke(func() bool { t.w.provider.create(*p, t.eager); return true })
 }

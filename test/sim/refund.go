@@ -10,14 +10,13 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// What goes back, step by step as stockd/order does it: buyers who return what they have bought, ops who cancel an
-// event.
+// This file simulates buyers' refunds and event cancellation, following stockd/order step by step.
 
-// massBatch is how many refunds of a cancelled event are decided in one commit.
+// massBatch is the number of orders that a mass refund processes per transaction.
 const massBatch = 2
 
-// giveBack asks any node for the money of some lines of an order, or of all; sometimes twice.
-func (c *client) giveBack(o *Order) {
+// requestRefund requests a full or partial refund of an order from a random node, sometimes twice.
+func (c *client) requestRefund(o *Order) {
 	w := c.w
 	var seats []stock.SeatID
 	if w.chance(2) {
@@ -29,7 +28,7 @@ func (c *client) giveBack(o *Order) {
 	}
 	refund := c.request().Key
 	for range 1 + w.rng.IntN(2) {
-		p := w.anybody()
+		p := w.randomProcess()
 		if p == nil {
 			continue
 		}
@@ -37,7 +36,7 @@ func (c *client) giveBack(o *Order) {
 	}
 }
 
-// refundOrder decides a refund. A part of an order is refunded when its tickets are there.
+// refundOrder runs the refund workflow. A partial refund requires that the order's tickets are issued.
 func (p *process) refundOrder(id, refund uuid.UUID, seats []stock.SeatID) {
 	p.run(func(ctx context.Context, t *task) {
 		_, _ = t.Refund(ctx, id, func() (int32, error) {
@@ -45,9 +44,9 @@ func (p *process) refundOrder(id, refund uuid.UUID, seats []stock.SeatID) {
 				code, err := p.w.ledger.RefundDecide(id, refund, noID, seats, p.wall())
 				if code == refundDecided && err == nil {
 					p.w.check.refunded(id, seats)
-					p.w.some[SawReturned]++
+					p.w.seen[SawReturned]++
 					if len(seats) > 0 {
-						p.w.some[SawReturnedInPart]++
+						p.w.seen[SawReturnedInPart]++
 					}
 				}
 				return code, err
@@ -56,42 +55,42 @@ func (p *process) refundOrder(id, refund uuid.UUID, seats []stock.SeatID) {
 	})
 }
 
-// cancelEvent is what ops do; whoever they ask begins the mass refund, and the others go on with it.
+// cancelEvent cancels the first event through a random node. The workers of all nodes then run its mass refund.
 func (w *World) cancelEvent() {
-	p := w.anybody()
-	if p == nil || w.calm {
+	p := w.randomProcess()
+	if p == nil || w.healed {
 		return
 	}
 	p.deliver(func() {
 		p.query(func() {
-			if w.ledger.EventCancel(1, number(8, 1)) == 0 {
-				w.some[SawCancelled]++
-				w.say("ledger", "event 1 is cancelled")
+			if w.ledger.EventCancel(1, makeID(8, 1)) == 0 {
+				w.seen[SawCancelled]++
+				w.tracef("ledger", "event 1 is cancelled")
 			}
 		}, func(bool) {})
 	})
 }
 
-// massRefund decides the next refunds of a cancelled event.
+// massRefund refunds a cancelled event's orders in batches, starting after the given order ID.
 func (p *process) massRefund(event stock.EventID, after uuid.UUID) {
 	var last uuid.UUID
 	p.query(func() {
 		l := p.w.ledger
 		before := map[uuid.UUID]steps.State{}
 		for id, o := range l.orders {
-			if l.locked[id] > 0 { // the call would wait for whoever has locked it; the next round finds it
+			if l.locked[id] > 0 { // the real call would block; retry in the next round
 				return
 			}
 			before[id] = o.State
 		}
 		var err error
 		if last, err = l.MassRefundStep(event, after, massBatch, p.wall()); err != nil {
-			p.w.fail("the last line of the ledger fired at the mass refund by %s: %v", p.name, err)
+			p.w.fail("ledger constraint violated by a mass refund of %s: %v", p.name, err)
 		}
 		for _, id := range l.sortedOrders(func(o *Order) bool { return o.Event == event && o.State == steps.Refunding }) {
 			p.w.check.refunded(id, nil)
 			if before[id] != steps.Refunding {
-				p.w.some[SawMassRefund]++
+				p.w.seen[SawMassRefund]++
 			}
 		}
 		p.w.check.massRefunded(event)

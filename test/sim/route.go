@@ -9,15 +9,15 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// told is what somebody who asked for a command is told. Left is what a hold has left, by the clock of its owner, ms.
-type told struct {
+// response is the result of a command. remainingMs is the hold's remaining TTL by its owner's clock.
+type response struct {
 	stock.Answer
-	problem owner.Problem
-	left    int64
+	problem     owner.Problem
+	remainingMs int64
 }
 
-// leftOf is what a hold has left at the least, ms.
-func (p *process) leftOf(hold *stock.HoldView) int64 {
+// remainingTTL returns a lower bound on a hold's remaining TTL, in milliseconds.
+func (p *process) remainingTTL(hold *stock.HoldView) int64 {
 	return hold.Deadline - p.wall() - p.clock.Error(p.mono()).Milliseconds()
 }
 
@@ -28,62 +28,62 @@ func partOf(cmd *stock.Command) stock.PartitionID {
 	return stock.CoordinatorOf(cmd.Hold)
 }
 
-// do runs a command at its owner, here or with one hop, and tells when that is safe. While the partition moves it waits
-// for queueWait.
-func (p *process) do(cmd stock.Command, then func(told)) {
+// do runs a command at the partition's owner, forwarding it if necessary. During a handover it retries for up to
+// queueWait.
+func (p *process) do(cmd stock.Command, then func(response)) {
 	if p.view.halted && leadsToSale(cmd.Kind) {
-		p.w.after(0, func() { p.deliver(func() { then(told{problem: owner.ProblemLedgerAway}) }) })
+		p.w.after(0, func() { p.deliver(func() { then(response{problem: owner.ProblemLedgerAway}) }) })
 		return
 	}
-	p.try(cmd, partOf(&cmd), p.w.now+queueWait, then)
+	p.routeCommand(cmd, partOf(&cmd), p.w.now+queueWait, then)
 }
 
-func (p *process) try(cmd stock.Command, part stock.PartitionID, until time.Duration, then func(told)) {
+func (p *process) routeCommand(cmd stock.Command, part stock.PartitionID, until time.Duration, then func(response)) {
 	target, known := p.table[part]
-	ask := p.here
-	if p.on[part] == 0 && known && target.node != p.id {
+	ask := p.doLocal
+	if p.served[part] == 0 && known && target.node != p.id {
 		q := p.w.processOf(target.node)
-		ask = func(part stock.PartitionID, cmd stock.Command, then func(told)) { p.there(q, part, cmd, then) }
+		ask = func(part stock.PartitionID, cmd stock.Command, then func(response)) { p.forward(q, part, cmd, then) }
 	}
-	ask(part, cmd, func(t told) {
+	ask(part, cmd, func(t response) {
 		if t.problem != owner.ProblemMoving && t.problem != owner.ProblemNotOwner {
-			p.confirm(cmd.Hold, t, then)
+			p.confirmNoHold(cmd.Hold, t, then)
 			return
 		}
-		p.w.some[SawMoving]++
-		if p.w.now+hopPause >= until {
+		p.w.seen[SawMoving]++
+		if p.w.now+routeRetryDelay >= until {
 			then(t)
 			return
 		}
-		p.lookForOwner(part)
-		p.w.after(hopPause, func() { p.deliver(func() { p.try(cmd, part, until, then) }) })
+		p.refreshRoute(part)
+		p.w.after(routeRetryDelay, func() { p.deliver(func() { p.routeCommand(cmd, part, until, then) }) })
 	})
 }
 
-// here asks this process's core.
-func (p *process) here(part stock.PartitionID, cmd stock.Command, then func(told)) {
+// doLocal submits a command to this process's core.
+func (p *process) doLocal(part stock.PartitionID, cmd stock.Command, then func(response)) {
 	p.requests++
 	id := p.requests
-	p.w.check.arrives(p, id, part, &cmd)
+	p.w.check.requestArrived(p, id, part, &cmd)
 	p.waiters[id] = func(r owner.Reply) {
-		t := told{Answer: r.Answer, problem: r.Problem}
+		t := response{Answer: r.Answer, problem: r.Problem}
 		if r.Answer.Hold != nil {
-			t.left = p.leftOf(r.Answer.Hold)
+			t.remainingMs = p.remainingTTL(r.Answer.Hold)
 		}
-		if r.Answer.Code == stock.CodeReplay && p.w.wrong == FullLifeOnReplay {
-			t.left = holdTTL
+		if r.Answer.Code == stock.CodeReplay && p.w.mutant == FullLifeOnReplay {
+			t.remainingMs = holdTTL
 		}
-		p.w.check.answers(p, id, &cmd, r)
+		p.w.check.checkReply(p, id, &cmd, r)
 		then(t)
 	}
-	p.give(owner.Request{ID: id, Part: part, Command: cmd})
+	p.step(owner.Request{ID: id, Part: part, Command: cmd})
 }
 
-// there asks another process: one hop, which it does not pass on. A call that breaks off is as a partition on its way:
-// commands are found again.
-func (p *process) there(q *process, part stock.PartitionID, cmd stock.Command, then func(told)) {
+// forward sends a command to q, which does not forward it again. A failed call is reported as ProblemMoving, because
+// commands are safe to retry.
+func (p *process) forward(q *process, part stock.PartitionID, cmd stock.Command, then func(response)) {
 	answered := false
-	answer := func(t told) {
+	answer := func(t response) {
 		p.deliver(func() {
 			if !answered {
 				answered = true
@@ -91,19 +91,19 @@ func (p *process) there(q *process, part stock.PartitionID, cmd stock.Command, t
 			}
 		})
 	}
-	away := told{problem: owner.ProblemMoving}
-	p.leave(func() {
+	away := response{problem: owner.ProblemMoving}
+	p.transmit(func() {
 		switch {
 		case q.dead:
-			p.w.after(p.w.hop(), func() { answer(away) })
+			p.w.after(p.w.networkDelay(), func() { answer(away) })
 		case q.peerCut || p.peerCut:
-			p.w.some[SawPeerCut]++
+			p.w.seen[SawPeerCut]++
 		default:
-			p.w.some[SawForwarded]++
+			p.w.seen[SawForwarded]++
 			q.deliver(func() {
-				q.here(part, cmd, func(t told) {
+				q.doLocal(part, cmd, func(t response) {
 					if !q.peerCut && !p.peerCut {
-						q.leave(func() { answer(t) })
+						q.transmit(func() { answer(t) })
 					}
 				})
 			})
@@ -112,8 +112,8 @@ func (p *process) there(q *process, part stock.PartitionID, cmd stock.Command, t
 	p.w.after(queueWait+200*time.Millisecond, func() { answer(away) })
 }
 
-// lookForOwner reads the row of a partition.
-func (p *process) lookForOwner(part stock.PartitionID) {
+// refreshRoute updates the routing table from the partition's row in the ledger.
+func (p *process) refreshRoute(part stock.PartitionID) {
 	var row partRow
 	p.query(func() { row = *p.w.ledger.part(part) }, func(ok bool) {
 		if !ok || row.session == 0 || row.epoch <= p.table[part].epoch {
@@ -127,8 +127,8 @@ func (p *process) lookForOwner(part stock.PartitionID) {
 	})
 }
 
-// confirm makes a "no such hold" from memory final by asking the ledger.
-func (p *process) confirm(hold uuid.UUID, t told, then func(told)) {
+// confirmNoHold verifies a "no such hold" response from memory against the ledger. It passes other responses through.
+func (p *process) confirmNoHold(hold uuid.UUID, t response, then func(response)) {
 	if t.problem != owner.ProblemNone || t.Code != stock.CodeNoHold || t.Seq != 0 {
 		then(t)
 		return

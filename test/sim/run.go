@@ -11,53 +11,53 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// Result is what became of one seed.
+// Result is the outcome of one seed.
 type Result struct {
 	Seed   uint64
-	Hash   uint64 // of the whole course: the same seed has the same
+	Hash   uint64 // hash of the whole run; equal for equal seeds
 	Fails  []string
 	Counts Counts
-	Trace  []string // with Trace of Options
+	Trace  []string // nil unless tracing was requested
 	Passed time.Duration
 }
 
-// calmMax is how long after the faults everything may take to reach an end. A hold lives for up to 3 s, a node whose
-// clock was ahead may have given it 2 more, and one that was re-armed has a session's time on top.
-const calmMax = 14 * time.Second
+// settleTimeout is the time allowed after the faults for all work to finish. A hold lasts up to 3 s, a fast clock may
+// add 2 s, and a new owner may add a session TTL.
+const settleTimeout = 14 * time.Second
 
-// ownedWithin is how long after the faults a partition may be without an owner (L1).
+// ownedWithin is the time allowed after the faults for every partition to get an owner (L1).
 const ownedWithin = sessionTTL + 500*time.Millisecond
 
-// startedWithin is the same after the start of a process: who is first to be told of it gives up wanting what it has
-// not claimed yet.
+// startedWithin is the time allowed for the same after a process starts. The first peers to notice the new process stop
+// claiming partitions that now belong to it.
 const startedWithin = 500 * time.Millisecond
 
-// Run runs one seed. With trace the course is written down, which takes longer and changes nothing.
-func Run(seed uint64, wrong Mutant, trace bool) Result {
+// Run simulates one seed. Tracing makes the run slower but does not change it.
+func Run(seed uint64, mutant Mutant, trace bool) Result {
 	var lines []string
 	var to *[]string
 	if trace {
 		to = &lines
 	}
-	w := newWorld(seed, wrong, to)
-	w.course()
+	w := newWorld(seed, mutant, to)
+	w.simulate()
 	for _, end := range w.tasks {
 		end()
 	}
-	return Result{Seed: seed, Hash: w.hash, Fails: w.fails, Counts: w.some, Trace: lines, Passed: w.now}
+	return Result{Seed: seed, Hash: w.hash, Fails: w.fails, Counts: w.seen, Trace: lines, Passed: w.now}
 }
 
-// course is a run: a start, faults, calm, and the end.
-func (w *World) course() {
-	w.after(300*time.Millisecond, w.disturb)
+// simulate runs the fault phase, heals the cluster, waits for it to settle, and checks the final state.
+func (w *World) simulate() {
+	w.after(300*time.Millisecond, w.injectFault)
 	if w.plan.second {
 		w.after(w.between(500*time.Millisecond, w.plan.chaos), w.addEvent)
 	}
 	if w.plan.over {
-		w.after(w.between(0, w.plan.chaos/2), w.endEvent)
+		w.after(w.between(0, w.plan.chaos/2), w.toggleEventOver)
 	}
 	if w.plan.moves {
-		w.after(100*time.Millisecond, w.organise)
+		w.after(100*time.Millisecond, w.scheduleMoves)
 	}
 	if w.plan.cancelled {
 		w.after(w.between(w.plan.chaos/2, w.plan.chaos), w.cancelEvent)
@@ -71,40 +71,41 @@ func (w *World) course() {
 	}
 	w.heal()
 	healed := w.now
-	owned := healed + ownedWithin + w.overlong()
+	owned := healed + ownedWithin + w.sessionOverrun()
 	w.check.served = map[stock.PartitionID]bool{}
 	w.awaitBarriers()
 	if w.loss.diverged || w.loss.everHalted {
 		w.endAfterLoss()
 		return
 	}
-	for w.now < max(owned, max(w.lastEnd(), w.lastStart(), w.lastConfirmation())+startedWithin) && len(w.fails) == 0 {
+	for w.now < max(owned, max(w.lastOrphanedSessionExpiry(), w.lastStart(), w.lastConfirmation())+startedWithin) &&
+		len(w.fails) == 0 {
 		w.run(w.now + 20*time.Millisecond)
-		w.check.owners()
+		w.check.recordOwners()
 	}
 	if parts := w.check.unserved(); len(parts) > 0 && len(w.fails) == 0 {
 		w.fail("L1: %v after the last fault partitions %v have had no owner", w.now-healed, parts)
 	}
-	w.probe()
+	w.probeOwners()
 	for len(w.fails) == 0 {
 		w.run(w.now + 200*time.Millisecond)
-		why := w.check.quiet()
+		why := w.check.pendingWork()
 		if why == "" {
-			w.check.settled()
+			w.check.checkFinalState()
 			if w.plan.scarce {
 				w.probeSoldOut()
 			}
 			return
 		}
-		if w.now > healed+calmMax {
-			w.fail("L1: %v after the last fault not everything has reached an end: %s", calmMax, why)
+		if w.now > healed+settleTimeout {
+			w.fail("L1: %v after the last fault the cluster has not settled: %s", settleTimeout, why)
 		}
 	}
 }
 
-// confirmedWithin is how long after the faults, or after its start, a process may be unconfirmed: a call to a silent
-// server times out, and two barriers wait for a witness that is gone, the first of them in an epoch that has ended.
-const confirmedWithin = callGiveUp + 2*barrierWait + startedWithin
+// confirmedWithin is the time allowed, after the faults or its start, for a process to confirm its connections. It
+// covers one call timeout and two barriers that wait for a dead witness, the first in a stale epoch.
+const confirmedWithin = callTimeout + 2*barrierWait + startedWithin
 
 // awaitBarriers runs until each process has confirmed its connections to the primary (L1).
 func (w *World) awaitBarriers() {
@@ -112,32 +113,33 @@ func (w *World) awaitBarriers() {
 	unconfirmed := func(p *process) bool { return !p.conn.confirmed || p.conn.server.stopped }
 	for len(w.fails) == 0 && !w.loss.diverged && !w.loss.everHalted && slices.ContainsFunc(w.alive(), unconfirmed) {
 		w.run(w.now + 20*time.Millisecond)
-		w.check.owners()
+		w.check.recordOwners()
 		if w.now > max(healed, w.lastStart())+confirmedWithin {
 			w.fail("L1: %v after the last fault a process has not confirmed its connections", w.now-healed)
 		}
 	}
 }
 
-// probe asks each segment for something that needs a commit. Where another process of the node took a partition away,
-// and ended, this is how its owner finds out.
-func (w *World) probe() {
-	c := &client{w: w, no: len(w.clients), stubborn: true}
+// probeOwners sends each segment a command that needs a commit. An owner whose partition was claimed by a now dead
+// duplicate of its node discovers that only by flushing.
+func (w *World) probeOwners() {
+	c := &client{w: w, no: len(w.clients), keepsRetrying: true}
 	w.clients = append(w.clients, c)
 	for _, ref := range w.catalog {
 		cmd := stock.Command{Kind: stock.KindRelease, Event: ref.Event, Segment: ref.Segment, Request: c.request()}
 		cmd.Hold = stock.NewCoordinatedID(ref.Part, cmd.Request.Scope, cmd.Request.Key, "hold")
-		c.send(cmd, func(t told, _ time.Duration) {
+		c.send(cmd, func(t response, _ time.Duration) {
 			if t.problem != owner.ProblemNone || t.Code != stock.CodeNoHold && t.Code != stock.CodeReplay {
-				w.fail("L1: a request to segment %d is answered with problem %d code %d although all is well",
+				w.fail("L1: a request to segment %d returns problem %d code %d after the faults have ended",
 					ref.Segment, t.problem, t.Code)
 			}
 		})
 	}
 }
 
-// overlong is how much longer than its time a session lives that was renewed while the database's clock was ahead.
-func (w *World) overlong() (extra time.Duration) {
+// sessionOverrun returns the most by which a session outlasts its TTL because it was renewed while the database clock
+// was ahead.
+func (w *World) sessionOverrun() (extra time.Duration) {
 	for _, s := range w.ledger.sessions {
 		if !s.dead {
 			extra = max(extra, time.Duration(s.expires-w.clock())*time.Microsecond-sessionTTL)
@@ -146,9 +148,9 @@ func (w *World) overlong() (extra time.Duration) {
 	return extra
 }
 
-// lastEnd is when the last session ends of those whose process is gone: its renewal may have been on its way when it
-// went.
-func (w *World) lastEnd() (end time.Duration) {
+// lastOrphanedSessionExpiry returns when the last session of a dead process expires. A renewal may have committed after
+// the process died.
+func (w *World) lastOrphanedSessionExpiry() (end time.Duration) {
 	for _, p := range w.procs {
 		if s := w.ledger.sessions[p.session]; p.dead && s != nil && !s.dead {
 			end = max(end, w.now+time.Duration(s.expires-w.clock())*time.Microsecond)
@@ -157,10 +159,10 @@ func (w *World) lastEnd() (end time.Duration) {
 	return end
 }
 
-// lastStart is when the process that is newest was started: those that were killed come back in a time of their own.
+// lastStart returns the start time of the newest process. Killed nodes may restart after the faults have ended.
 func (w *World) lastStart() time.Duration { return w.procs[len(w.procs)-1].boot }
 
-// lastConfirmation is when the last barrier passed. A process claims nothing before its own.
+// lastConfirmation returns the time at which the last barrier passed. A process claims no partition before its barrier.
 func (w *World) lastConfirmation() (at time.Duration) {
 	for _, p := range w.procs {
 		at = max(at, p.confirmedAt)
@@ -168,50 +170,50 @@ func (w *World) lastConfirmation() (at time.Duration) {
 	return at
 }
 
-// addEvent puts another event on sale; the nodes hear of it each in their time.
+// addEvent puts a second event on sale and notifies each node after a random delay.
 func (w *World) addEvent() {
-	w.say("catalog", "a second event is on sale")
+	w.tracef("catalog", "a second event is on sale")
 	w.putOnSale(2)
 	for _, p := range w.alive() {
-		w.after(w.between(0, 300*time.Millisecond), func() { p.give(owner.Segments{All: w.kept()}) })
+		w.after(w.between(0, 300*time.Millisecond), func() { p.step(owner.Segments{All: w.activeSegments()}) })
 	}
 }
 
-// endEvent has an event be over, or go on after all; the nodes find out each in their time, and look again and again.
-// In the end all events go on.
-func (w *World) endEvent() {
+// toggleEventOver repeatedly switches a random event between past and current, and notifies each node after random
+// delays. Once the faults end, it makes all events current.
+func (w *World) toggleEventOver() {
 	ev := w.catalog[w.rng.IntN(len(w.catalog))].Event
-	w.ledger.over[ev] = !w.ledger.over[ev] && !w.calm
-	if w.calm {
+	w.ledger.over[ev] = !w.ledger.over[ev] && !w.healed
+	if w.healed {
 		clear(w.ledger.over)
 	} else {
-		w.after(w.between(50*time.Millisecond, 400*time.Millisecond), w.endEvent)
+		w.after(w.between(50*time.Millisecond, 400*time.Millisecond), w.toggleEventOver)
 	}
-	w.say("catalog", "over: %v", w.ledger.over)
+	w.tracef("catalog", "over: %v", w.ledger.over)
 	for _, p := range w.alive() {
 		for range 2 {
-			w.after(w.between(0, 300*time.Millisecond), func() { p.give(owner.Segments{All: w.kept()}) })
+			w.after(w.between(0, 300*time.Millisecond), func() { p.step(owner.Segments{All: w.activeSegments()}) })
 		}
 	}
 }
 
-// kept are the segments that owners keep in memory: those of events that are not over.
-func (w *World) kept() []owner.SegmentRef {
+// activeSegments returns the segments that owners keep in memory, which excludes those of past events.
+func (w *World) activeSegments() []owner.SegmentRef {
 	return slices.DeleteFunc(slices.Clone(w.catalog), func(ref owner.SegmentRef) bool { return w.ledger.over[ref.Event] })
 }
 
-// Total is what became of many seeds.
+// Total aggregates the results of many seeds.
 type Total struct {
 	Seeds    int
-	Distinct int // courses
+	Distinct int // number of distinct run hashes
 	Passed   time.Duration
 	Counts   Counts
-	Failed   []Result // the first ones, by seed
+	Failed   []Result // in order of completion
 }
 
-// RunMany runs seeds from first on, on all processors, each in one goroutine. It ends early after stopAfter failures;
-// 0: never. After each seed progress hears how many are done, and of that one; nil: nobody does.
-func RunMany(first uint64, n int, wrong Mutant, stopAfter int, progress func(done int, last *Result)) Total {
+// RunMany runs n seeds in parallel, starting at first. It stops after stopAfter failures, unless that is 0. If progress
+// is not nil, it is called after each seed with the number completed and that seed's result.
+func RunMany(first uint64, n int, mutant Mutant, stopAfter int, progress func(done int, last *Result)) Total {
 	var next, failed atomic.Int64
 	var mu sync.Mutex
 	total := Total{}
@@ -224,7 +226,7 @@ func RunMany(first uint64, n int, wrong Mutant, stopAfter int, progress func(don
 				if i >= int64(n) || stopAfter > 0 && failed.Load() >= int64(stopAfter) {
 					return
 				}
-				r := Run(first+uint64(i), wrong, false)
+				r := Run(first+uint64(i), mutant, false)
 				mu.Lock()
 				total.Seeds++
 				total.Passed += r.Passed
@@ -246,10 +248,10 @@ func RunMany(first uint64, n int, wrong Mutant, stopAfter int, progress func(don
 	return total
 }
 
-// FirstViolation runs up to n seeds until one fails, and says how many it took and what was violated; nothing when none
-// failed.
-func FirstViolation(n int, wrong Mutant) (seeds int, why string) {
-	total := RunMany(0, n, wrong, 1, nil)
+// FirstViolation runs up to n seeds until one fails. It returns the number of seeds run and the violation, or "" if
+// none failed.
+func FirstViolation(n int, mutant Mutant) (seeds int, why string) {
+	total := RunMany(0, n, mutant, 1, nil)
 	if len(total.Failed) > 0 {
 		why = total.Failed[0].Fails[0]
 	}

@@ -13,14 +13,14 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// Times of a sale, in the proportions of stockd/order.
+// Intervals and timeouts of the order workflows, scaled down from stockd/order.
 const (
-	followIn    = int64(200) // ms
-	callLease   = int64(900)
-	orphanGrace = int64(600)
-	lateLooksIn = int64(1200)
-	tidyEvery   = 250 * time.Millisecond
-	callProver  = 300 * time.Millisecond // a call to the provider
+	followDelay     = int64(200) // ms
+	callLease       = int64(900)
+	orphanGrace     = int64(600)
+	simLateSearch   = int64(1200)
+	sweepEvery      = 250 * time.Millisecond
+	providerTimeout = 300 * time.Millisecond // per call
 )
 
 var rules = steps.Rules{Attempts: 3, PayFor: 1200 * time.Millisecond, StuckFor: 800 * time.Millisecond,
@@ -28,66 +28,66 @@ var rules = steps.Rules{Attempts: 3, PayFor: 1200 * time.Millisecond, StuckFor: 
 
 func (t *task) Now() time.Time { return time.UnixMilli(t.wall()) }
 
-// Wait is for a hold that is busy.
+// Wait sleeps for d in simulated time. The order steps call it when a hold is busy.
 func (t *task) Wait(_ context.Context, d time.Duration) error {
-	t.w.some[SawBusy]++
+	t.w.seen[SawBusy]++
 	t.await(func(back func()) { t.w.after(d, func() { t.deliver(back) }) })
 	return nil
 }
 
 func (t *task) Did(what steps.Deed) {
-	t.w.some[map[steps.Deed]Sight{steps.OrderExpired: SawOrderExpired, steps.OrderStuck: SawStuck,
+	t.w.seen[map[steps.Deed]Scenario{steps.OrderExpired: SawOrderExpired, steps.OrderStuck: SawStuck,
 		steps.OrderUnsold: SawCaptureRefused, steps.PaymentVoid: SawVoided, steps.PaymentSentBack: SawRefunded,
 		steps.LatePlaced: SawLatePlaced, steps.LateOffered: SawLateOffered, steps.LateReturned: SawLateReturned}[what]]++
 }
 
 func (t *task) Warn(what string, order uuid.UUID, err error) {
 	if t.w.tracing() {
-		t.w.say(t.name, "order %.8v: %s: %v", order, what, err)
+		t.w.tracef(t.name, "order %.8v: %s: %v", order, what, err)
 	}
 }
 
-// Do runs a command, and sometimes others beside it, which must do no harm: the same again, much later; the pins of a
-// payment after it was made; the refund of seats whose lines have not ended.
+// Do runs a command, and sometimes injects a variation that must be harmless: a delayed duplicate, a pin that arrives
+// after the payment, or a refund command for all of the order's seats.
 func (t *task) Do(_ context.Context, cmd stock.Command) (stock.Answer, error) {
-	t.w.late(t.process, cmd)
+	t.w.duplicateLater(t.process, cmd)
 	switch {
 	case t.eager && cmd.Kind == stock.KindPin:
-		t.w.some[SawEager]++
-		t.w.after(t.w.between(0, 40*time.Millisecond), func() { t.deliver(func() { t.do(cmd, func(told) {}) }) })
+		t.w.seen[SawEager]++
+		t.w.after(t.w.between(0, 40*time.Millisecond), func() { t.deliver(func() { t.do(cmd, func(response) {}) }) })
 		return stock.Answer{Code: stock.CodeOK}, nil
-	case cmd.Kind == stock.KindRefund && !t.w.calm && t.w.chance(3):
+	case cmd.Kind == stock.KindRefund && !t.w.healed && t.w.chance(3):
 		all := cmd
 		all.Ask = stock.Ask{}
-		_, _ = t.ask(all)
+		_, _ = t.doAndWait(all)
 	}
-	return t.ask(cmd)
+	return t.doAndWait(cmd)
 }
 
-func (t *task) ask(cmd stock.Command) (stock.Answer, error) {
-	var answer told
+func (t *task) doAndWait(cmd stock.Command) (stock.Answer, error) {
+	var answer response
 	t.await(func(back func()) {
-		t.do(cmd, func(a told) {
+		t.do(cmd, func(a response) {
 			answer = a
 			back()
 		})
 	})
 	if answer.problem != owner.ProblemNone {
-		return answer.Answer, away(answer.problem)
+		return answer.Answer, unavailableError(answer.problem)
 	}
-	t.left = answer.left
+	t.remainingMs = answer.remainingMs
 	return answer.Answer, nil
 }
 
-// late sends a command a second time, much later, by somebody else: such a message must do no harm.
-func (w *World) late(from *process, cmd stock.Command) {
-	if w.calm || !w.plan.duplicates || !w.chance(4) {
+// duplicateLater sometimes resends a command much later from a random process. The duplicate must be harmless.
+func (w *World) duplicateLater(from *process, cmd stock.Command) {
+	if w.healed || !w.plan.duplicates || !w.chance(4) {
 		return
 	}
 	w.after(w.between(50*time.Millisecond, 1500*time.Millisecond), func() {
-		if p := w.anybody(); p != nil {
-			w.some[SawLateCommand]++
-			p.deliver(func() { p.do(cmd, func(told) {}) })
+		if p := w.randomProcess(); p != nil {
+			w.seen[SawLateCommand]++
+			p.deliver(func() { p.do(cmd, func(response) {}) })
 		}
 	})
 }
@@ -108,18 +108,18 @@ func (t *task) BestSegments(event stock.EventID, _ stock.Ask) (all []stock.Segme
 	return all
 }
 
-// startPayment asks for an order to be paid.
+// startPayment starts or resumes the payment of an order.
 func (p *process) startPayment(id uuid.UUID) {
 	p.run(func(ctx context.Context, t *task) {
 		o, err := t.Get(ctx, id)
 		if err != nil {
 			return
 		}
-		t.eager = p.w.plan.eager && !p.w.calm && p.w.chance(2)
+		t.eager = p.w.plan.eager && !p.w.healed && p.w.chance(2)
 		_, again, err := t.Pay(ctx, &o, &steps.Wish{Provider: bankName, At: t.Now()})
 		made := slices.ContainsFunc(o.Payments, func(p steps.Payment) bool { return p.Attempt == o.Attempt })
 		if again && err == nil && !made {
-			p.w.some[SawPaymentResumed]++
+			p.w.seen[SawPaymentResumed]++
 		}
 	})
 }
@@ -134,13 +134,13 @@ func (t *task) Follow(ctx context.Context, id uuid.UUID) error {
 	return t.Finish(ctx, &o, by, func() error {
 		code, err := write(t, id, func() (int32, error) { return t.w.ledger.Issue(id, by.ID, t.wall()) })
 		if err == nil && code == issuedNow {
-			t.w.some[SawIssued]++
+			t.w.seen[SawIssued]++
 		}
 		return err
 	})
 }
 
-// FollowSoon finishes a paid order, unless somebody in this process does.
+// FollowSoon starts to finish a paid order, unless this process is already doing so.
 func (t *task) FollowSoon(id uuid.UUID) { t.followOrder(id) }
 
 func (p *process) followOrder(id uuid.UUID) {
@@ -154,10 +154,9 @@ func (p *process) followOrder(id uuid.UUID) {
 	})
 }
 
-// leaves is a buyer who has begun to pay and does not want to any more: the payment is stopped, then the order
-// cancelled.
-func (c *client) leaves(o *Order) {
-	p := c.w.anybody()
+// abandonPayment stops an order's payment in progress, and then cancels the order.
+func (c *client) abandonPayment(o *Order) {
+	p := c.w.randomProcess()
 	if p == nil {
 		return
 	}
@@ -169,14 +168,14 @@ func (c *client) leaves(o *Order) {
 				return
 			}
 			if now, err = t.Get(ctx, o.ID); err == nil && now.State == steps.PendingPayment {
-				c.w.some[SawLeft]++
-				c.send(cancel, func(told, time.Duration) {})
+				c.w.seen[SawLeft]++
+				c.send(cancel, func(response, time.Duration) {})
 			}
 		})
 	})
 }
 
-// sortedLines are the lines of an order, in order of their seats.
+// sortedLines returns the order's lines sorted by seat.
 func sortedLines(o *Order) []stock.OrderLine {
 	return slices.SortedFunc(slices.Values(o.Lines), func(a, b stock.OrderLine) int { return cmp.Compare(a.Seat, b.Seat) })
 }

@@ -17,7 +17,7 @@ type server struct {
 // conn is one epoch of a process's connections. All of them lead to the same server.
 type conn struct {
 	server    *server // nil until the first call
-	connected bool    // the server has responded, so the process knows its name
+	connected bool    // the server has responded, so its name is known
 	confirmed bool    // the barrier has passed; until then only the probe may send
 }
 
@@ -41,7 +41,7 @@ func (w *World) newServer(l *Ledger, timeline string) *server {
 // setPrimary makes s the server that new connections reach.
 func (w *World) setPrimary(s *server) {
 	w.database.primary, w.ledger = s, s.ledger
-	w.say("database", "%s is the primary, on timeline %s", s.name, s.timeline)
+	w.tracef("database", "%s is the primary, on timeline %s", s.name, s.timeline)
 }
 
 // stop ends the server together with its open transactions and their locks.
@@ -51,8 +51,8 @@ func (s *server) stop(silent bool) {
 	clear(s.ledger.locked)
 }
 
-// on runs do with the ledger of s as w.ledger, which differs from the primary's while there are two primaries.
-func (w *World) on(s *server, do func()) {
+// withServer runs do with w.ledger set to the ledger of s. This matters only while there are two primaries.
+func (w *World) withServer(s *server, do func()) {
 	w.ledger = s.ledger
 	do()
 	w.ledger = w.database.primary.ledger
@@ -72,7 +72,7 @@ func (p *process) resetConnections(c *conn, cause string) {
 		return
 	}
 	if c.connected {
-		p.w.say(p.name, "resets its connections: %s", cause)
+		p.w.tracef(p.name, "resets its connections: %s", cause)
 	}
 	p.conn = &conn{}
 	p.startBarrier()
@@ -94,11 +94,11 @@ func (p *process) send(limit time.Duration, serve func(*call), then func(ok bool
 		c.conn.server = p.dial()
 		p.w.loss.dialed(p, c.conn)
 	}
-	p.leave(func() {
+	p.transmit(func() {
 		switch {
 		case c.conn.server.stopped:
-			c.breakOff()
-		case !p.lost():
+			c.closeConnection()
+		case !p.dropsMessage():
 			serve(c)
 		}
 	})
@@ -115,19 +115,19 @@ func (c *call) end(ok bool) {
 		}
 		c.ended = true
 		if ok && c.process.conn != c.conn {
-			c.w.some[SawResponseAfterReset]++
-			ok = c.w.wrong == ResultAfterReset
+			c.w.seen[SawResponseAfterReset]++
+			ok = c.w.mutant == ResultAfterReset
 		}
 		c.then(ok)
 	})
 }
 
-// breakOff closes the connection from the side of a server that has stopped.
-func (c *call) breakOff() {
+// closeConnection fails the call as a stopped server does, unless that server drops messages silently.
+func (c *call) closeConnection() {
 	if c.conn.server.silent {
 		return
 	}
-	c.w.after(c.w.hop(), func() {
+	c.w.after(c.w.networkDelay(), func() {
 		c.deliver(func() { c.resetConnections(c.conn, "a connection broke") })
 		c.end(false)
 	})
@@ -138,30 +138,31 @@ func (c *call) commit(do func()) {
 	w, s := c.w, c.conn.server
 	w.after(w.commitTime(), func() {
 		if s.stopped {
-			w.some[SawCrashedTransaction]++
-			c.breakOff()
+			w.seen[SawCrashedTransaction]++
+			c.closeConnection()
 			return
 		}
-		w.on(s, do)
-		if c.lost() {
-			w.some[SawReplyLost]++
+		w.withServer(s, do)
+		if c.dropsMessage() {
+			w.seen[SawReplyLost]++
 			return
 		}
-		delay := w.hop()
+		delay := w.networkDelay()
 		if w.database.congested {
-			delay = w.between(0, flushGiveUp)
+			delay = w.between(0, flushTimeout)
 		}
 		w.after(delay, func() { c.end(!c.dbCut) })
 	})
 }
 
-// sendConfirmed is send for every call except the probe's. It waits for the barrier, within the same limit.
+// sendConfirmed is like send but first waits for the barrier, within the same time limit. All calls except probes use
+// it.
 func (p *process) sendConfirmed(limit time.Duration, serve func(*call), then func(ok bool)) {
 	if p.conn.confirmed {
 		p.send(limit, serve, then)
 		return
 	}
-	p.w.some[SawCallBeforeBarrier]++
+	p.w.seen[SawCallBeforeBarrier]++
 	c, deadline := &call{process: p, then: then}, p.w.now+limit
 	p.blocked = append(p.blocked, func() {
 		if !c.ended {
@@ -176,12 +177,13 @@ func (p *process) sendConfirmed(limit time.Duration, serve func(*call), then fun
 // run.
 func (p *process) query(do func(), then func(ok bool)) { p.queryIn(nil, do, then) }
 
-// queryIn is query with a function that runs when the transaction begins. Its result runs just before the commit.
+// queryIn is like query but calls begin when the transaction starts, and the function that begin returns just before
+// the commit.
 func (p *process) queryIn(begin func() (end func()), do func(), then func(ok bool)) {
-	p.sendConfirmed(callGiveUp, func(c *call) {
+	p.sendConfirmed(callTimeout, func(c *call) {
 		end := func() {}
 		if begin != nil {
-			p.w.on(c.conn.server, func() { end = begin() })
+			p.w.withServer(c.conn.server, func() { end = begin() })
 		}
 		c.commit(func() {
 			end()
@@ -196,7 +198,7 @@ func (p *process) probe(c *conn, do func(l *Ledger), failed, then func()) {
 		failed()
 		return
 	}
-	p.send(callGiveUp, func(call *call) { call.commit(func() { do(p.w.ledger) }) }, func(ok bool) {
+	p.send(callTimeout, func(call *call) { call.commit(func() { do(p.w.ledger) }) }, func(ok bool) {
 		if !ok || p.conn != c {
 			p.resetConnections(c, "the probe failed")
 			failed()
@@ -207,10 +209,10 @@ func (p *process) probe(c *conn, do func(l *Ledger), failed, then func()) {
 	})
 }
 
-// lost reports whether a message between the process and the database disappears.
-func (p *process) lost() bool {
+// dropsMessage decides whether a message between the process and the database is lost.
+func (p *process) dropsMessage() bool {
 	if p.dbCut {
-		p.w.some[SawDatabaseCut]++
+		p.w.seen[SawDatabaseCut]++
 		return true
 	}
 	return p.w.database.lose > 0 && p.w.chance(p.w.database.lose)

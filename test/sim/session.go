@@ -18,14 +18,14 @@ func (p *process) nextSession() {
 	then := func(in owner.Input) {
 		p.busy = false
 		if in != nil {
-			p.give(in)
+			p.step(in)
 		}
 		p.nextSession()
 	}
 	switch e := effect.(type) {
 	case owner.OpenSession:
 		p.checkMarks(p.openSession, func() { then(owner.SessionFailed{}) }, func(r *checkResult) {
-			p.w.say(p.name, "has session %d", r.session.ID)
+			p.w.tracef(p.name, "has session %d", r.session.ID)
 			then(owner.SessionOpened{ID: r.session.ID, Sent: e.Sent})
 			p.startBarrier()
 		})
@@ -37,11 +37,11 @@ func (p *process) nextSession() {
 			return renewSession(l, last)
 		}
 		p.checkMarks(renew, func() {
-			p.w.some[SawRenewFailed]++
+			p.w.seen[SawRenewFailed]++
 			then(owner.RenewFailed{Session: e.Session})
 		}, func(r *checkResult) {
 			if !r.alive {
-				p.w.some[SawSessionOver]++
+				p.w.seen[SawSessionOver]++
 			}
 			then(owner.Renewed{Session: e.Session, Sent: e.Sent, Alive: r.alive})
 		})
@@ -62,7 +62,7 @@ func renewSession(l *Ledger, last witness.Session) (witness.Session, bool) {
 	return l.SessionRenew(last, sessionTTL.Microseconds())
 }
 
-// checkResult is the outcome of a check.
+// checkResult is the result of checkMarks.
 type checkResult struct {
 	conn    *conn
 	ledger  snapshot
@@ -92,7 +92,7 @@ func (p *process) checkMarks(write sessionWrite, failed func(), then func(*check
 	}
 }
 
-// runCheck is one check. Each step is a transaction of its own.
+// runCheck performs the steps of checkMarks, each in its own transaction.
 func (p *process) runCheck(write sessionWrite, failed func(), then func(*checkResult)) {
 	r, marks := &checkResult{conn: p.conn}, p.tracker.All()
 	var written commit
@@ -132,7 +132,7 @@ func (p *process) runCheck(write sessionWrite, failed func(), then func(*checkRe
 		p.observeLedger(&r.ledger, r.conn.server)
 		then(r)
 	}
-	if p.w.wrong == RenewalBeforeCheck {
+	if p.w.mutant == RenewalBeforeCheck {
 		sequence(renew, func(next func()) {
 			if r.session.ID != 0 {
 				p.tracker.RecordCheck(marks, new(r.conn.server.ledger.read(nil).Ledger), r.session)
@@ -155,7 +155,7 @@ func (p *process) halt(r *checkResult, reason string, forSilence bool, failed, t
 	generation := r.ledger.Generation
 	p.probe(r.conn, func(l *Ledger) {
 		if l.halt(generation) {
-			p.w.say("ledger", "%s halts sales on %s: %s", p.name, r.conn.server.name, reason)
+			p.w.tracef("ledger", "%s halts sales on %s: %s", p.name, r.conn.server.name, reason)
 			p.w.loss.halted(p, r.conn, reason, forSilence)
 		}
 		r.ledger.Generation, r.ledger.Halted = l.generation, l.halted

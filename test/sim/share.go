@@ -10,7 +10,7 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// What stockd/node does for areas with several segments: an owner.Area decides, and asks this cluster.
+// Parameters for sharded areas. As in stockd/node, owner.Area makes the decisions and calls the cluster.
 
 const (
 	sharesEvery = 50 * time.Millisecond
@@ -18,32 +18,35 @@ const (
 	shareTries  = 3
 )
 
-// tellCounts is how counts get around: late, and by the same way to everybody.
-func (p *process) tellCounts(e owner.Changed) {
+// publishCounts publishes the counts of changed area shards to all processes, after a network delay.
+func (p *process) publishCounts(e owner.Changed) {
 	for _, s := range e.Segments {
-		if p.w.refs(s.Event, s.Segment) != nil && !p.peerCut {
-			p.w.after(p.w.hop(), func() { p.w.counts[segmentKey{s.Event, s.Segment}] = s.CountsIn(stock.Public.Mask()) })
+		if p.w.areaShards(s.Event, s.Segment) != nil && !p.peerCut {
+			p.w.after(p.w.networkDelay(), func() {
+				p.w.counts[segmentKey{s.Event, s.Segment}] = s.CountsIn(stock.Public.Mask())
+			})
 		}
 	}
 }
 
-// keepShares sees to the grants that this process's segments want, and looks for grants that were left.
-func (p *process) keepShares() {
+// balanceShards periodically starts the capacity transfers that this process's shards need, and completes abandoned
+// ones.
+func (p *process) balanceShards() {
 	if p.dead {
 		return
 	}
-	p.w.after(sharesEvery, p.keepShares)
+	p.w.after(sharesEvery, p.balanceShards)
 	p.deliver(func() {
 		divided := false
 		for _, ref := range p.w.catalog {
-			refs := p.w.refs(ref.Event, ref.Segment)
+			refs := p.w.areaShards(ref.Event, ref.Segment)
 			divided = divided || refs != nil
-			if refs != nil && p.on[ref.Part] > 0 {
+			if refs != nil && p.served[ref.Part] > 0 {
 				p.balance(ref, refs)
 			}
 		}
 		if divided && p.w.chance(4) {
-			p.takeLeft()
+			p.completeTransfers()
 		}
 	})
 }
@@ -67,8 +70,8 @@ func (p *process) balance(ref owner.SegmentRef, refs []owner.SegmentRef) {
 	}
 }
 
-// takeLeft takes the grants for this process's segments that were on their way at the last look already.
-func (p *process) takeLeft() {
+// completeTransfers credits this process's shards with the transfers that were already in flight at the previous poll.
+func (p *process) completeTransfers() {
 	p.run(func(ctx context.Context, _ *task) {
 		left, err := areas{p}.GrantsUntaken(ctx)
 		if err != nil {
@@ -78,15 +81,15 @@ func (p *process) takeLeft() {
 		p.untaken = map[uuid.UUID]bool{}
 		for _, g := range left {
 			p.untaken[g.ID] = true
-			if before[g.ID] && p.on[stock.PartitionOf(g.Event, g.To)] > 0 {
-				p.w.some[SawGrantLeft]++
+			if before[g.ID] && p.served[stock.PartitionOf(g.Event, g.To)] > 0 {
+				p.w.seen[SawGrantLeft]++
 				p.run(func(ctx context.Context, _ *task) { owner.Take(ctx, areas{p}, g) })
 			}
 		}
 	})
 }
 
-// areas is the cluster, as an owner.Area asks it: each call belongs to the task of its context.
+// areas is the cluster interface that owner.Area and owner.Move call. Each call runs in the task of its context.
 type areas struct{ *process }
 
 func (p *process) area(refs []owner.SegmentRef) owner.Area {
@@ -98,10 +101,11 @@ func (p *process) area(refs []owner.SegmentRef) owner.Area {
 }
 
 func (p areas) Do(ctx context.Context, cmd stock.Command) (stock.Answer, error) {
-	if cmd.Kind == stock.KindGrantOut && p.w.plan.duplicates && p.w.chance(4) { // again, as of a call that broke off
-		p.w.after(p.w.between(0, 300*time.Millisecond), func() { p.deliver(func() { p.do(cmd, func(told) {}) }) })
+	// simulate a retry after a broken connection
+	if cmd.Kind == stock.KindGrantOut && p.w.plan.duplicates && p.w.chance(4) {
+		p.w.after(p.w.between(0, 300*time.Millisecond), func() { p.deliver(func() { p.do(cmd, func(response) {}) }) })
 	}
-	return taskOf(ctx).ask(cmd)
+	return taskOf(ctx).doAndWait(cmd)
 }
 
 func (p areas) GrantsUntaken(ctx context.Context) ([]stock.Untaken, error) {
@@ -110,10 +114,10 @@ func (p areas) GrantsUntaken(ctx context.Context) ([]stock.Untaken, error) {
 
 func (p areas) NewGrant() uuid.UUID {
 	p.w.ids++
-	return number(7, p.w.ids)
+	return makeID(7, p.w.ids)
 }
 
-// Reachable has everybody asked: what a node has heard may be wrong.
+// Reachable always returns true, so that every shard is queried.
 func (areas) Reachable(stock.PartitionID) bool { return true }
 
 func (p areas) Together(ctx context.Context, calls int, call func(context.Context, int)) {
@@ -145,7 +149,7 @@ func (p areas) Gather(ctx context.Context, a owner.Area) (whole bool) {
 		return whole
 	}
 	p.gathers[key] = nil
-	p.w.some[SawGathered]++
+	p.w.seen[SawGathered]++
 	whole = a.Bring(ctx)
 	waiting := p.gathers[key]
 	delete(p.gathers, key)

@@ -7,7 +7,7 @@ import (
 	"ticketrush/internal/testkit"
 )
 
-// TestSeeds runs some seeds; `make sim` runs many.
+// TestSeeds runs a small number of seeds. `make sim` runs many more.
 func TestSeeds(t *testing.T) {
 	t.Parallel()
 	n := 300
@@ -23,19 +23,20 @@ func TestSeeds(t *testing.T) {
 		t.Errorf("seed %d: %v", r.Seed, r.Fails)
 	}
 	if total.Distinct != n && len(total.Failed) == 0 {
-		t.Errorf("%d seeds had %d courses", n, total.Distinct)
+		t.Errorf("%d seeds produced only %d distinct runs", n, total.Distinct)
 	}
 }
 
-// TestSameSeedSameCourse is what makes a failing seed worth anything: it can be run again, with its trace.
-func TestSameSeedSameCourse(t *testing.T) {
+// TestSeedIsDeterministic checks that a seed repeats exactly, with or without tracing, so that failures can be
+// replayed.
+func TestSeedIsDeterministic(t *testing.T) {
 	testkit.SkipIfShort(t, "is slow")
 	t.Parallel()
 	for seed := range uint64(40) {
 		first, again, traced := Run(seed, NoMutant, false), Run(seed, NoMutant, false), Run(seed, NoMutant, true)
 		if first.Hash != again.Hash || first.Hash != traced.Hash || first.Counts != again.Counts ||
 			first.Passed != traced.Passed {
-			t.Errorf("seed %d took another course when it was run again: %016x, %016x, with its trace %016x", seed,
+			t.Errorf("seed %d is not deterministic: hashes %016x and %016x, and %016x with tracing", seed,
 				first.Hash, again.Hash, traced.Hash)
 		}
 		if len(traced.Trace) < 50 {
@@ -44,7 +45,7 @@ func TestSameSeedSameCourse(t *testing.T) {
 	}
 }
 
-// TestQuickMutants: those that show in nearly every seed. `make mutants` runs all.
+// TestQuickMutants runs the mutants that nearly every seed detects. `make mutants` runs all of them.
 func TestQuickMutants(t *testing.T) {
 	t.Parallel()
 	for _, m := range []Mutant{NoFence, CounterLeaked, FirstCounterUnchecked, RefusalsLost, FullLifeOnReplay,
@@ -55,11 +56,11 @@ func TestQuickMutants(t *testing.T) {
 	}
 }
 
-func TestEverySightHasAName(t *testing.T) {
+func TestScenarioNamesAreUnique(t *testing.T) {
 	t.Parallel()
-	names := slices.Clone(sightNames[:])
+	names := slices.Clone(scenarioNames[:])
 	slices.Sort(names)
-	if names[0] == "" || len(slices.Compact(names)) != int(sights) {
+	if names[0] == "" || len(slices.Compact(names)) != int(numScenarios) {
 		t.Errorf("a name is missing or used twice: %q", names)
 	}
 }

@@ -13,41 +13,41 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// task is a path of package steps that a process takes, and the path's World (sale.go, orders.go). A path waits for its
-// answers, and the simulator has one goroutine and a clock of its own: so a task is a coroutine. It goes on when its
-// answer comes, and never does when its process has ended.
+// task runs a workflow of package steps in a process, and implements its steps.World (see sale.go and orders.go).
+// Workflows block while the simulator is single-threaded, so each task is a coroutine. It resumes when its response
+// arrives, or never if its process has died.
 type task struct {
 	steps.Steps
 	*process
 	next  func() (struct{}, bool)
 	yield func(struct{}) bool
 
-	left  int64 // what the hold of its last answer has left, ms
-	eager bool  // it does not wait for its pins, which come late: the ledger has to notice
+	remainingMs int64 // remaining TTL of the hold in the last response
+	eager       bool  // does not wait for pins; the ledger must detect missing ones
 }
 
-// away says that an answer did not come, and why: what was asked for may have been done, or may still be.
-type away owner.Problem
+// unavailableError reports why a call got no result. The call may have taken effect, or still may.
+type unavailableError owner.Problem
 
-func (a away) Error() string { return fmt.Sprintf("no answer came: problem %d", a) }
+func (a unavailableError) Error() string { return fmt.Sprintf("no response: problem %d", a) }
 
-const errAway = away(owner.ProblemLedgerAway)
+const errUnavailable = unavailableError(owner.ProblemLedgerAway)
 
 type taskKey struct{}
 
-// taskOf is the task that a path belongs to.
+// taskOf returns the task stored in ctx.
 func taskOf(ctx context.Context) *task { return ctx.Value(taskKey{}).(*task) }
 
-// ended is what a task panics with when the run is over.
-type ended struct{}
+// runEnded is the panic value that unwinds a blocked task at the end of a run.
+type runEnded struct{}
 
-// run begins a task.
+// run starts do in a new task, and returns when the task first blocks or finishes.
 func (p *process) run(do func(ctx context.Context, t *task)) {
 	t := &task{process: p}
 	t.Steps = steps.Steps{World: t, Rules: rules}
 	next, stop := iter.Pull(func(yield func(struct{}) bool) {
 		defer func() {
-			if r := recover(); r != nil && r != (ended{}) {
+			if r := recover(); r != nil && r != (runEnded{}) {
 				panic(r)
 			}
 		}()
@@ -59,17 +59,17 @@ func (p *process) run(do func(ctx context.Context, t *task)) {
 	next()
 }
 
-// answer runs a task that answers somebody's command.
-func (p *process) answer(then func(told), do func(ctx context.Context, t *task) (stock.Answer, error)) {
+// respond runs do in a new task and passes its result to then.
+func (p *process) respond(then func(response), do func(ctx context.Context, t *task) (stock.Answer, error)) {
 	p.run(func(ctx context.Context, t *task) {
 		answer, err := do(ctx, t)
-		then(told{Answer: answer, problem: problemOf(err), left: t.left})
+		then(response{Answer: answer, problem: problemOf(err), remainingMs: t.remainingMs})
 	})
 }
 
-// problemOf is the owner's word for an error of a command.
+// problemOf converts a command's error to an owner.Problem.
 func problemOf(err error) owner.Problem {
-	var why away
+	var why unavailableError
 	switch {
 	case err == nil:
 		return owner.ProblemNone
@@ -79,7 +79,7 @@ func problemOf(err error) owner.Problem {
 	return owner.ProblemMoving
 }
 
-// await starts something and waits until it calls back.
+// await calls start and suspends the task until start's callback is called.
 func (t *task) await(start func(back func())) {
 	came, waits := false, false
 	start(func() {
@@ -88,24 +88,24 @@ func (t *task) await(start func(back func())) {
 		}
 	})
 	if waits = true; !came && !t.yield(struct{}{}) {
-		panic(ended{})
+		panic(runEnded{})
 	}
 }
 
-// transact runs a transaction and returns what it says, or errAway.
+// transact runs do in a transaction and returns its result, or errUnavailable if no response arrives.
 func transact[T any](t *task, begin func() (end func()), do func() (T, error)) (result T, err error) {
-	err = errAway
+	err = errUnavailable
 	t.await(func(back func()) {
-		var said T
-		var why error
+		var value T
+		var txErr error
 		t.queryIn(begin, func() {
-			said, why = do()
-			if broken := (*Constraint)(nil); errors.As(why, &broken) {
-				t.w.fail("the last line of the ledger fired at a transaction of %s: %v", t.name, why)
+			value, txErr = do()
+			if broken := (*ConstraintError)(nil); errors.As(txErr, &broken) {
+				t.w.fail("ledger constraint violated by a transaction of %s: %v", t.name, txErr)
 			}
 		}, func(ok bool) {
 			if ok {
-				result, err = said, why
+				result, err = value, txErr
 			}
 			back()
 		})
@@ -120,8 +120,8 @@ func read[T any](t *task, do func() (T, error)) (T, error) { return transact(t, 
 func write[T any](t *task, id uuid.UUID, do func() (T, error)) (T, error) {
 	return transact(t, t.lockOrder(id), func() (result T, err error) {
 		switch l := t.w.ledger; {
-		case l.halted && l.wrong != OrdersIgnoreHalt:
-			t.w.some[SawOrderHalted]++
+		case l.halted && l.mutant != OrdersIgnoreHalt:
+			t.w.seen[SawOrderHalted]++
 			return result, errHalted
 		case l.orders[id] == nil && t.w.loss.diverged:
 			return result, steps.ErrNotFound
@@ -130,7 +130,7 @@ func write[T any](t *task, id uuid.UUID, do func() (T, error)) (T, error) {
 	})
 }
 
-// lockOrder returns the beginning of a transaction that locks an order's row.
+// lockOrder returns a begin function for queryIn that locks an order's row.
 func (t *task) lockOrder(id uuid.UUID) func() (end func()) {
 	return func() func() {
 		locked := t.w.ledger.locked
@@ -139,8 +139,8 @@ func (t *task) lockOrder(id uuid.UUID) func() (end func()) {
 	}
 }
 
-// note is read for what says nothing.
-func (t *task) note(do func()) error {
+// exec is like read for a transaction without a result.
+func (t *task) exec(do func()) error {
 	_, err := read(t, func() (any, error) { do(); return nil, nil })
 	return err
 }

@@ -10,12 +10,12 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// tidy looks, at a steady pace, for whatever a crash, a lost message or a silent provider has left undone.
-func (p *process) tidy() {
+// sweep periodically resumes the work that a crash, a lost message or an unresponsive provider has left unfinished.
+func (p *process) sweep() {
 	if p.dead {
 		return
 	}
-	p.w.after(tidyEvery, p.tidy)
+	p.w.after(sweepEvery, p.sweep)
 	p.deliver(func() {
 		var overdue, paid, late []uuid.UUID
 		var mass []stock.EventID
@@ -30,10 +30,10 @@ func (p *process) tidy() {
 			}
 			deferred = l.deferred
 			l.deferred = nil
-			overdue, paid, loose, jobs = l.OrdersOverdue(now), l.OrdersToFollow(now-followIn), l.LoosePins(),
+			overdue, paid, loose, jobs = l.OrdersOverdue(now), l.OrdersToFollow(now-followDelay), l.LoosePins(),
 				l.OutboxTake(now+callLease, now)
 			late, mass = l.LateOpen(now), l.MassRefundsOpen()
-			p.w.check.called(jobs)
+			p.w.check.checkJobs(jobs)
 		}, func(ok bool) {
 			if !ok {
 				return
@@ -45,7 +45,7 @@ func (p *process) tidy() {
 			}
 			each(overdue, func(t *task, ctx context.Context, id uuid.UUID) error { return t.Overdue(ctx, id) })
 			for _, pin := range loose {
-				p.w.some[SawLoosePin]++
+				p.w.seen[SawLoosePin]++
 				p.run(func(ctx context.Context, t *task) { _ = t.Unpin(ctx, &pin) })
 			}
 			for _, id := range paid {
@@ -56,22 +56,22 @@ func (p *process) tidy() {
 				p.massRefund(event, noID)
 			}
 			for _, f := range deferred {
-				p.w.some[SawDeferredPayment]++
-				p.run(func(ctx context.Context, t *task) { _, _ = t.take(ctx, f) })
+				p.w.seen[SawDeferredPayment]++
+				p.run(func(ctx context.Context, t *task) { _, _ = t.applyFact(ctx, f) })
 			}
 			for _, job := range jobs {
-				p.work(job)
+				p.runJob(job)
 			}
 		})
 		p.readOwners()
 		if p.w.plan.wide {
-			p.dropLost()
+			p.dropAbandonedHolds()
 		}
-		p.pull()
+		p.pokeStalePins()
 	})
 }
 
-// readOwners looks which partitions with stock the ledger's rows give to this process.
+// readOwners reports to the core which partitions with stock the ledger assigns to its session.
 func (p *process) readOwners() {
 	in := owner.Named{Session: p.session}
 	p.query(func() {
@@ -82,15 +82,15 @@ func (p *process) readOwners() {
 		}
 	}, func(ok bool) {
 		if ok && len(in.Parts) > 0 {
-			p.give(in)
+			p.step(in)
 		}
 	})
 }
 
-// pull asks for pins that have waited too long to be followed, without a look at their orders: the ledger has to say
-// which of it may be done.
-func (p *process) pull() {
-	if p.w.calm || !p.w.plan.impatient {
+// pokeStalePins randomly sells or unpins old pins without checking their orders. The ledger must reject the commands
+// that are not allowed.
+func (p *process) pokeStalePins() {
+	if p.w.healed || !p.w.plan.impatient {
 		return
 	}
 	for _, pin := range p.core.StalePins(p.wall()-100, 4) {
@@ -105,23 +105,23 @@ func (p *process) pull() {
 		default:
 			continue
 		}
-		p.w.some[SawImpatient]++
-		p.do(cmd, func(told) {})
+		p.w.seen[SawImpatient]++
+		p.do(cmd, func(response) {})
 	}
 }
 
-// work makes one call of the outbox. One that fails is left to whoever takes it when its lease is over.
-func (p *process) work(job Job) {
+// runJob executes an outbox job. A failed job is retried by any process after its lease expires.
+func (p *process) runJob(job Job) {
 	p.run(func(ctx context.Context, t *task) {
 		if job.Topic == steps.TopicOrphan {
-			p.w.some[SawOrphan]++
+			p.w.seen[SawOrphan]++
 		}
 		err := t.GiveBack(ctx, job.Topic, &job.Back)
 		if err == nil && job.Topic == steps.TopicUnsell {
-			p.w.some[SawUnsold]++
+			p.w.seen[SawUnsold]++
 		}
 		if err == nil {
-			_ = t.note(func() { p.w.ledger.OutboxDone(job.Dedup) })
+			_ = t.exec(func() { p.w.ledger.OutboxDone(job.Dedup) })
 		}
 	})
 }

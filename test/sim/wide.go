@@ -10,20 +10,20 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// What stockd/node does for holds over several segments, step by step: any node may coordinate, and dies now and then
-// on the way.
+// This file coordinates multi-segment holds, following stockd/node step by step. Any node may be the coordinator, and
+// may crash at any step.
 
-// wideTry is how long a hold may be tried here, in the proportions of stockd/owner.
-const wideTry = 400 * time.Millisecond
+// wideTryTimeout is the time limit of one try of a multi-segment hold, scaled down from stockd/owner.
+const wideTryTimeout = 400 * time.Millisecond
 
-// wishWide asks for seats in several segments at once, all or none.
-func (c *client) wishWide() {
+// requestWideHold requests an atomic hold on seats in two or three segments.
+func (c *client) requestWideHold() {
 	w := c.w
 	first := w.catalog[w.rng.IntN(len(w.catalog))]
 	wide := owner.Wide{Hold: stock.WideHold{Event: first.Event, Request: c.request(), Quotas: c.quotas()}}
-	counted, reach := wide.Hold.Quotas, w.reach()
+	counted, reach := wide.Hold.Quotas, w.randomAllocations()
 	for _, ref := range w.catalog {
-		if len(wide.Legs) == 3 || ref.Event != first.Event || w.refs(ref.Event, ref.Segment) != nil ||
+		if len(wide.Legs) == 3 || ref.Event != first.Event || w.areaShards(ref.Event, ref.Segment) != nil ||
 			len(wide.Legs) > 0 && w.chance(3) {
 			continue
 		}
@@ -55,17 +55,17 @@ func (c *client) wishWide() {
 	}
 	w.wides[id] = wide
 	cmd := stock.Command{Kind: stock.KindHold, Event: first.Event, Hold: id, Request: wide.Hold.Request}
-	c.send(cmd, func(t told, _ time.Duration) {
+	c.send(cmd, func(t response, _ time.Duration) {
 		if t.Hold != nil && t.Code == stock.CodeOK {
-			c.holding(cmd, t.Hold)
+			c.useHold(cmd, t.Hold)
 		}
 	})
 }
 
-// serveWide runs a client's command about a hold over several segments.
+// serveWide executes a client's command on a multi-segment hold.
 func (t *task) serveWide(wide owner.Wide, cmd stock.Command) (stock.Answer, error) {
 	if t.view.halted && leadsToSale(cmd.Kind) {
-		return stock.Answer{}, errAway
+		return stock.Answer{}, errUnavailable
 	}
 	switch cmd.Kind {
 	case stock.KindHold:
@@ -86,27 +86,27 @@ func (t *task) serveWide(wide owner.Wide, cmd stock.Command) (stock.Answer, erro
 	}
 	answer, err := t.changeWide(cmd.Hold, func() int32 { return t.endWide(cmd.Hold, cmd.Order, cmd.Request) })
 	if err == nil && answer.Code == stock.CodeOK {
-		for _, leg := range wide.Legs { // it may be lost on the way
-			t.do(stock.Command{Kind: stock.KindUnleg, Event: leg.Event, Segment: leg.Segment, Hold: leg.Hold}, func(told) {})
+		for _, leg := range wide.Legs { // best effort
+			t.do(stock.Command{Kind: stock.KindUnleg, Event: leg.Event, Segment: leg.Segment, Hold: leg.Hold}, func(response) {})
 		}
 	}
 	return answer, err
 }
 
-// endWide ends a hold in the database.
+// endWide releases a multi-segment hold in the ledger. It must be called inside a transaction.
 func (p *process) endWide(hold, ordered uuid.UUID, r stock.Request) int32 {
 	code, err := p.w.ledger.WideEnd(hold, ordered, false, r, p.wall())
 	if err != nil {
-		p.w.fail("the last line of the ledger fired at the end of hold %.8v by %s: %v", hold, p.name, err)
+		p.w.fail("ledger constraint violated by the release of hold %.8v by %s: %v", hold, p.name, err)
 	}
 	if code == wideDone {
-		p.w.some[SawWideReleased]++
+		p.w.seen[SawWideReleased]++
 	}
 	p.w.check.wideRow(hold)
 	return code
 }
 
-// changeWide makes one call about a row.
+// changeWide runs do in a transaction and converts its outcome to a response with the hold's new state.
 func (t *task) changeWide(hold uuid.UUID, do func() int32) (stock.Answer, error) {
 	var view *stock.HoldView
 	code, err := read(t, func() (stock.Outcome, error) {
@@ -119,12 +119,12 @@ func (t *task) changeWide(hold uuid.UUID, do func() int32) (stock.Answer, error)
 	}
 	answer := stock.Answer{Code: code.WideCode()}
 	if answer.Code == stock.CodeOK {
-		answer.Hold, t.left = view, t.leftOf(view)
+		answer.Hold, t.remainingMs = view, t.remainingTTL(view)
 	}
 	return answer, nil
 }
 
-// wideView is a hold as its rows have it.
+// wideView builds the view of a hold from the ledger's rows.
 func (w *World) wideView(id uuid.UUID) *stock.HoldView {
 	row, seats, _ := w.ledger.Hold(id)
 	view := &stock.HoldView{ID: id, State: stock.Held, Deadline: row.Deadline,
@@ -137,7 +137,7 @@ func (w *World) wideView(id uuid.UUID) *stock.HoldView {
 	return view
 }
 
-// coordinate drives a Wide.
+// coordinate executes the steps of an owner.Wide state machine until it has a result.
 func (t *task) coordinate(wide *owner.Wide) (stock.Answer, error) {
 	id := wide.Hold.ID
 	t.coordinating++
@@ -146,7 +146,7 @@ func (t *task) coordinate(wide *owner.Wide) (stock.Answer, error) {
 		switch step := wide.Next(); {
 		case step.Begin:
 			code, err := read(t, func() (int32, error) {
-				code := t.w.ledger.WideBegin(&wide.Hold, stock.CoordinatorOf(id), wideTry)
+				code := t.w.ledger.WideBegin(&wide.Hold, stock.CoordinatorOf(id), wideTryTimeout)
 				if code > 0 { // each try of a split party may have different legs
 					t.w.wides[id] = owner.Wide{Hold: wide.Hold, Legs: wide.Legs}
 				}
@@ -155,10 +155,10 @@ func (t *task) coordinate(wide *owner.Wide) (stock.Answer, error) {
 			})
 			wide.Begun(code, err == nil)
 		case step.Leg != nil:
-			t.w.late(t.process, *step.Leg)
+			t.w.duplicateLater(t.process, *step.Leg)
 			t.await(func(back func()) { t.w.after(step.Wait, func() { t.deliver(back) }) })
-			answer, err := t.ask(*step.Leg)
-			if t.w.wrong == CommitWithoutLegs && answer.Code == stock.CodeSeatTaken {
+			answer, err := t.doAndWait(*step.Leg)
+			if t.w.mutant == CommitWithoutLegs && answer.Code == stock.CodeSeatTaken {
 				answer.Code, answer.Hold = stock.CodeOK, &stock.HoldView{Generation: step.Try}
 			}
 			wide.Took(answer, problemOf(err))
@@ -175,45 +175,45 @@ func (t *task) coordinate(wide *owner.Wide) (stock.Answer, error) {
 			})
 			wide.Committed(stock.Outcome(code), err == nil)
 		case step.Drop:
-			_ = t.note(func() {
+			_ = t.exec(func() {
 				if t.w.ledger.WideDrop(id, step.Try, false) {
-					t.w.some[SawWideDropped]++
+					t.w.seen[SawWideDropped]++
 				}
 				t.w.check.wideRow(id)
 			})
 			wide.Dropped()
 		default:
 			for _, cmd := range step.Free {
-				t.do(cmd, func(told) {})
+				t.do(cmd, func(response) {})
 			}
 			if step.Problem != owner.ProblemNone {
-				return step.Answer, away(step.Problem)
+				return step.Answer, unavailableError(step.Problem)
 			}
 			if step.Answer.Hold != nil {
-				t.left = t.leftOf(step.Answer.Hold)
+				t.remainingMs = t.remainingTTL(step.Answer.Hold)
 			}
 			return step.Answer, nil
 		}
 	}
 }
 
-// dropLost drops the holds whose coordinator has ended: those that its partitions coordinate.
-func (p *process) dropLost() {
+// dropAbandonedHolds drops the timed-out tries of multi-segment holds that belong to this process's partitions.
+func (p *process) dropAbandonedHolds() {
 	p.query(func() {
 		for _, id := range p.w.ledger.WideLost() {
-			if p.on[stock.CoordinatorOf(id)] > 0 {
+			if p.served[stock.CoordinatorOf(id)] > 0 {
 				p.followRows([]uuid.UUID{id})
 			}
 		}
 	}, func(bool) {})
 }
 
-// followRows asks what the rows say, in the database.
+// followRows calls Ledger.wideFollow and checks the changes that it makes. It must be called inside a transaction.
 func (p *process) followRows(ids []uuid.UUID) []stock.WideRow {
 	before := p.w.ledger.WideRows(ids)
 	rows, err := p.w.ledger.wideFollow(ids, p.wall())
 	if err != nil {
-		p.w.fail("the last line of the ledger fired when %s followed its legs: %v", p.name, err)
+		p.w.fail("ledger constraint violated when %s polled its legs: %v", p.name, err)
 	}
 	for i, r := range rows {
 		p.w.check.wideFollowed(before[i].WideRow, r)
@@ -221,7 +221,7 @@ func (p *process) followRows(ids []uuid.UUID) []stock.WideRow {
 	return rows
 }
 
-// followLegs asks the rows of legs for the core. Whose time is over is ended with it.
+// followLegs reports the state of each leg's hold to the core, after ending the holds that have timed out.
 func (p *process) followLegs(e owner.FollowLegs) {
 	var ids []uuid.UUID
 	for _, leg := range e.Legs {
@@ -233,14 +233,14 @@ func (p *process) followLegs(e owner.FollowLegs) {
 	}, func(ok bool) {
 		if ok {
 			for i, r := range in.Rows {
-				if p.w.wrong == LegExpires {
+				if p.w.mutant == LegExpires {
 					in.Rows[i].State = stock.HoldEnded
 				}
 				if r.State == stock.HoldDropped || r.State == stock.HoldEnded {
-					p.w.some[SawLegFollowed]++
+					p.w.seen[SawLegFollowed]++
 				}
 			}
-			p.give(in)
+			p.step(in)
 		}
 	})
 }

@@ -13,35 +13,35 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// World is one run: some nodes, a ledger, a payment provider and clients under one clock and one source of chance. One
-// goroutine drives it, so that the same seed is the same run.
+// World is the state of one run: nodes, ledger, payment provider and clients, with one clock and one random number
+// generator. A single goroutine drives it, which makes the run deterministic.
 type World struct {
-	seed   uint64
-	rng    *rand.Rand
-	now    time.Duration // true time since the start
-	events schedule
-	order  int
+	seed     uint64
+	rng      *rand.Rand
+	now      time.Duration // true time since the start
+	events   schedule
+	eventSeq int
 
 	plan     plan
-	wrong    Mutant
+	mutant   Mutant
 	ledger   *Ledger // the primary's; during a transaction, that of its server
 	database database
 	provider *provider
 	procs    []*process
 	clients  []*client
 	catalog  []owner.SegmentRef
-	calm     bool                              // the faults have ended
-	areas    map[segmentKey][]owner.SegmentRef // of each segment of an area with several: all of them
-	counts   map[segmentKey]stock.Counts       // of segments of areas, as owners have told them: hints, and late
-	ids      uint64                            // of grants
-	wides    map[uuid.UUID]owner.Wide          // what clients want over several segments, by hold
-	tasks    []func()                          // end them
+	healed   bool                              // the faults have ended
+	areas    map[segmentKey][]owner.SegmentRef // for each shard of an area, all of its shards
+	counts   map[segmentKey]stock.Counts       // published counts of area shards; may be stale
+	ids      uint64                            // counter for transfer and move IDs
+	wides    map[uuid.UUID]owner.Wide          // multi-segment requests, by hold
+	tasks    []func()                          // stop function of each task
 
 	published map[segmentKey]owner.SegmentState // availability, as owners last published it
 
 	check *checker
 	loss  *lossChecker
-	some  Counts
+	seen  Counts
 	hash  uint64
 	trace *[]string
 	fails []string
@@ -56,7 +56,7 @@ type event struct {
 	do    func()
 }
 
-// schedule is a heap of events, the earliest first; of two at once the one that was made first.
+// schedule is a min-heap of events, ordered by time and then by insertion.
 type schedule []event
 
 func (e event) before(o event) bool { return e.at < o.at || e.at == o.at && e.order < o.order }
@@ -97,60 +97,60 @@ func (s *schedule) pop() event {
 	return first
 }
 
-// after does something later.
+// after schedules do to run after d of simulated time.
 func (w *World) after(d time.Duration, do func()) {
-	w.order++
-	w.events.push(event{w.now + max(d, 0), w.order, do})
+	w.eventSeq++
+	w.events.push(event{w.now + max(d, 0), w.eventSeq, do})
 }
 
-// run lets time pass.
+// run processes events until the given time or the first violation.
 func (w *World) run(until time.Duration) {
 	for len(w.events) > 0 && w.events[0].at <= until && len(w.fails) == 0 {
 		e := w.events.pop()
 		w.now = e.at
-		w.mix(uint64(e.at), uint64(e.order))
+		w.hashValues(uint64(e.at), uint64(e.order))
 		e.do()
 	}
 	w.now = max(w.now, until)
 }
 
-// mix goes on with the hash of the run.
-func (w *World) mix(values ...uint64) {
+// hashValues mixes values into the run's hash.
+func (w *World) hashValues(values ...uint64) {
 	for _, v := range values {
 		w.hash = (w.hash ^ v) * 0x9E3779B97F4A7C15
 		w.hash ^= w.hash >> 29
 	}
 }
 
-// tracing is whether anybody reads the trace; callers ask before they make its words.
+// tracing reports whether the run is traced. Hot paths check it to avoid building the arguments of tracef.
 func (w *World) tracing() bool { return w.trace != nil }
 
-// say writes one line of the trace: time, who, what happened, with which effect.
-func (w *World) say(who, format string, args ...any) {
+// tracef appends a line with the current time and the actor to the trace, if there is one.
+func (w *World) tracef(who, format string, args ...any) {
 	if w.trace != nil {
 		*w.trace = append(*w.trace, fmt.Sprintf("%10.3f ms  %-8s %s", float64(w.now.Microseconds())/1000, who,
 			fmt.Sprintf(format, args...)))
 	}
 }
 
-// fail notes a violation; the run ends.
+// fail records an invariant violation, which ends the run.
 func (w *World) fail(format string, args ...any) {
 	w.fails = append(w.fails, fmt.Sprintf(format, args...))
-	w.say("VIOLATED", "%s", w.fails[len(w.fails)-1])
+	w.tracef("VIOLATED", "%s", w.fails[len(w.fails)-1])
 }
 
-// chance is true once in n times.
+// chance returns true with probability 1/n.
 func (w *World) chance(n int) bool { return w.rng.IntN(n) == 0 }
 
-// between is a random time.
+// between returns a random duration in [low, high].
 func (w *World) between(low, high time.Duration) time.Duration {
 	return low + time.Duration(w.rng.Int64N(int64(high-low)+1))
 }
 
-// hop is how long a message takes.
-func (w *World) hop() time.Duration {
-	if w.plan.slowNet && !w.calm && w.chance(12) {
-		w.some[SawSlowMessage]++
+// networkDelay returns a random latency for one message.
+func (w *World) networkDelay() time.Duration {
+	if w.plan.slowNet && !w.healed && w.chance(12) {
+		w.seen[SawSlowMessage]++
 		return w.between(20*time.Millisecond, 280*time.Millisecond)
 	}
 	return w.between(100*time.Microsecond, 1500*time.Microsecond)
@@ -159,13 +159,13 @@ func (w *World) hop() time.Duration {
 // database is the set of servers that the ledger is stored on.
 type database struct {
 	primary   *server
-	former    *server        // a primary that still runs beside its successor, or nil
-	toPrimary map[string]int // then one in so many of a node's connections reach the successor
+	former    *server        // the old primary during a split brain, or nil
+	toPrimary map[string]int // per node: 1 in n connections reaches the new primary
 	start     func()         // starts the successor of a stopped primary
 	runs      int            // servers started so far
 
-	slow bool // commits take long
-	lose int  // one in so many answers is lost after the commit, and one in as many requests before it; 0: none
+	slow bool // some commits are slow
+	lose int  // 1 in n requests and responses is dropped; 0 for none
 	jump time.Duration
 
 	copyAtSale bool          // the ledger is copied before the next pin or sale
@@ -173,15 +173,15 @@ type database struct {
 	recoverAt  time.Duration // when the operator starts the recovery; 0: not planned
 }
 
-// clock is the database's own time, Unix µs.
+// clock returns the database time in Unix microseconds.
 func (w *World) clock() int64 {
 	return wallStart*1000 + (w.now + w.database.jump).Microseconds()
 }
 
-// commitTime is how long a transaction takes in the database.
+// commitTime returns a random duration for a transaction.
 func (w *World) commitTime() time.Duration {
 	if w.database.slow && w.chance(3) {
-		w.some[SawSlowCommit]++
+		w.seen[SawSlowCommit]++
 		return w.between(20*time.Millisecond, 280*time.Millisecond)
 	}
 	if w.plan.eager && w.chance(4) { // so that a pin and a decision overlap
@@ -190,21 +190,21 @@ func (w *World) commitTime() time.Duration {
 	return w.between(50*time.Microsecond, 800*time.Microsecond)
 }
 
-// newWorld makes the world of a seed. Nothing has happened in it yet.
-func newWorld(seed uint64, wrong Mutant, trace *[]string) *World {
+// newWorld returns the initial state for a seed.
+func newWorld(seed uint64, mutant Mutant, trace *[]string) *World {
 	w := &World{seed: seed, wides: map[uuid.UUID]owner.Wide{}, counts: map[segmentKey]stock.Counts{},
 		areas: map[segmentKey][]owner.SegmentRef{}, rng: rand.New(rand.NewPCG(seed, 0x7469636b6574)),
-		published: map[segmentKey]owner.SegmentState{}, wrong: wrong, trace: trace}
+		published: map[segmentKey]owner.SegmentState{}, mutant: mutant, trace: trace}
 	w.plan = newPlan(w.rng, seed)
 	w.ledger = NewLedger(w.clock)
-	w.ledger.wrong = wrong
-	w.ledger.OrphanGrace, w.ledger.LateLooks, w.ledger.LateAccepts = orphanGrace, lateLooksIn, lateLooksIn
+	w.ledger.mutant = mutant
+	w.ledger.OrphanGrace, w.ledger.LateLooks, w.ledger.LateAccepts = orphanGrace, simLateSearch, simLateSearch
 	w.ledger.Moved = func(o *Order, from steps.State, event string) {
-		w.mix(uint64(o.State), uint64(o.ID[2]), uint64(o.Attempt))
+		w.hashValues(uint64(o.State), uint64(o.ID[2]), uint64(o.Attempt))
 		w.loss.orderMoved(o)
 		w.check.paymentBounded(o, event)
 		if w.tracing() {
-			w.say("ledger", "order %.8v: %s, %v → %v, attempt %d", o.ID, event, from, o.State, o.Attempt)
+			w.tracef("ledger", "order %.8v: %s, %v → %v, attempt %d", o.ID, event, from, o.State, o.Attempt)
 		}
 	}
 	w.check = newChecker(w)
@@ -222,12 +222,11 @@ func newWorld(seed uint64, wrong Mutant, trace *[]string) *World {
 	return w
 }
 
-// putOnSale adds an event's segments to the ledger and to the catalog. The last of them may be an area, and further
-// ones shares of it.
+// putOnSale adds an event's segments to the ledger and the catalog. If the plan has an area, its shards come last.
 func (w *World) putOnSale(ev stock.EventID) {
 	for no := stock.SegmentNo(1); int(no) <= w.plan.segments; no++ {
 		if w.plan.area && int(no) == w.plan.segments {
-			for i, n := range stock.SplitArea(w.plan.places, (w.plan.places-1)/w.plan.shares+1) {
+			for i, n := range stock.SplitArea(w.plan.areaCapacity, (w.plan.areaCapacity-1)/w.plan.shares+1) {
 				w.addSegment(ev, no+stock.SegmentNo(i), no, true, n)
 			}
 			continue
@@ -240,10 +239,10 @@ func (w *World) addSegment(ev stock.EventID, no, home stock.SegmentNo, area bool
 	ref := owner.SegmentRef{Event: ev, Segment: no, Part: stock.PartitionOf(ev, no)}
 	w.ledger.AddSegment(ref, home, area, places)
 	w.catalog = append(w.catalog, ref)
-	w.check.stocked(ref)
+	w.check.addStock(ref)
 	w.check.recordSoldOut(w.ledger.segments[segmentKey{ev, no}])
 	if home != no {
-		all := w.refs(ev, home)
+		all := w.areaShards(ev, home)
 		if all == nil {
 			all = []owner.SegmentRef{{Event: ev, Segment: home, Part: stock.PartitionOf(ev, home)}}
 		}
@@ -254,12 +253,13 @@ func (w *World) addSegment(ev stock.EventID, no, home stock.SegmentNo, area bool
 	}
 }
 
-// refs are the segments of an area with several, the home first; nothing for any other segment.
-func (w *World) refs(ev stock.EventID, no stock.SegmentNo) []owner.SegmentRef {
+// areaShards returns all shards of the area that a segment belongs to, primary first. It returns nil unless the segment
+// is part of a sharded area.
+func (w *World) areaShards(ev stock.EventID, no stock.SegmentNo) []owner.SegmentRef {
 	return w.areas[segmentKey{ev, no}]
 }
 
-// alive are the processes that run, paused ones as well.
+// alive returns the processes that are not dead, including paused ones.
 func (w *World) alive() []*process {
 	var all []*process
 	for _, p := range w.procs {
@@ -270,7 +270,7 @@ func (w *World) alive() []*process {
 	return all
 }
 
-// processOf is the process of a node whose address the gossip knows: the last that was started, of those that run.
+// processOf returns the process that gossip resolves a node ID to: the newest live one, or else the newest dead one.
 func (w *World) processOf(id string) (last *process) {
 	for _, p := range w.procs {
 		if p.id == id && (last == nil || !p.dead || last.dead) {
@@ -280,8 +280,8 @@ func (w *World) processOf(id string) (last *process) {
 	return last
 }
 
-// anybody is a process that clients may find; nil when there is none.
-func (w *World) anybody() *process {
+// randomProcess returns a random live process, or nil if there is none.
+func (w *World) randomProcess() *process {
 	all := w.alive()
 	if len(all) == 0 {
 		return nil
@@ -289,15 +289,15 @@ func (w *World) anybody() *process {
 	return all[w.rng.IntN(len(all))]
 }
 
-// gossip tells everybody, each after a while of its own, who is alive.
+// gossip delivers the current membership to each process after a random delay.
 func (w *World) gossip() {
 	w.loss.observeNetwork()
 	for _, p := range w.alive() {
-		w.after(w.between(5*time.Millisecond, 350*time.Millisecond), func() { p.learn(w.members(p)) })
+		w.after(w.between(5*time.Millisecond, 350*time.Millisecond), func() { p.setMembers(w.members(p)) })
 	}
 }
 
-// members are the nodes that a process can hear.
+// members returns the IDs of the nodes that p can see through gossip.
 func (w *World) members(p *process) []string {
 	var ids []string
 	for _, q := range w.alive() {
@@ -329,7 +329,7 @@ func makeHalls(seatsPerRow int, rowCounts ...int) (all []*stock.Layout) {
 		}
 		layout, err := stock.NewLayout(specs)
 		if err != nil {
-			panic(err) // the two are fixed
+			panic(err) // the layouts are constant
 		}
 		all = append(all, layout)
 	}

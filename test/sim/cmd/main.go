@@ -1,5 +1,5 @@
-// Command cmd runs the simulator: many seeds, or one with its trace, or the mutants. `make sim` and `make mutants` call
-// it.
+// Command cmd runs the cluster simulator on a range of seeds, on one seed with its trace, or on all mutants. It
+// implements `make sim` and `make mutants`.
 package main
 
 import (
@@ -16,40 +16,41 @@ import (
 	"ticketrush/test/sim/mutants"
 )
 
-// gcPercent trades memory, of which a run needs little, for time.
+// gcPercent reduces garbage collection time. Runs need little memory.
 const gcPercent = 400
 
 func main() {
-	seeds := flag.Int("seeds", 10_000, "how many seeds to run")
-	first := flag.Uint64("first", 0, "the first of them")
-	one := flag.Int64("seed", -1, "run this one alone and print its trace")
+	seeds := flag.Int("seeds", 10_000, "number of seeds to run")
+	first := flag.Uint64("first", 0, "first seed")
+	one := flag.Int64("seed", -1, "run only this seed and print its trace")
 	mutant := flag.String("mutant", "", "run with this mutant of the simulated ledger, driver or clients")
-	all := flag.Bool("mutants", false, "build and run every mutant; each has to be caught within -seeds")
-	verdict := flag.Bool("verdict", false, "print in one line after how many seeds the first violation came, and which")
+	all := flag.Bool("mutants", false, "build and run every mutant; each must be caught within -seeds")
+	verdict := flag.Bool("verdict", false,
+		"print only the number of seeds run until the first violation, and that violation")
 	flag.Parse()
 	debug.SetGCPercent(gcPercent)
 	ok := false
 	switch {
 	case *all:
-		ok = everyMutant(*seeds)
+		ok = runMutants(*seeds)
 	case *mutant != "" && !slices.Contains(sim.Mutants, sim.Mutant(*mutant)):
-		fmt.Fprintf(os.Stderr, "there is no mutant %q; there are %v\n", *mutant, sim.Mutants)
+		fmt.Fprintf(os.Stderr, "unknown mutant %q; valid mutants are %v\n", *mutant, sim.Mutants)
 	case *verdict:
 		seeds, why := sim.FirstViolation(*seeds, sim.Mutant(*mutant))
 		fmt.Printf("%d seeds: %s\n", seeds, why)
 		ok = true
 	case *one >= 0:
-		ok = trace(uint64(*one), sim.Mutant(*mutant))
+		ok = printTrace(uint64(*one), sim.Mutant(*mutant))
 	default:
-		ok = many(*first, *seeds, sim.Mutant(*mutant))
+		ok = runSeeds(*first, *seeds, sim.Mutant(*mutant))
 	}
 	if !ok {
 		os.Exit(1)
 	}
 }
 
-// trace prints the course of one seed.
-func trace(seed uint64, m sim.Mutant) bool {
+// printTrace runs one seed, prints its trace, and reports whether it passed.
+func printTrace(seed uint64, m sim.Mutant) bool {
 	r := sim.Run(seed, m, true)
 	for _, line := range r.Trace {
 		fmt.Println(line)
@@ -59,21 +60,21 @@ func trace(seed uint64, m sim.Mutant) bool {
 	return len(r.Fails) == 0
 }
 
-// shown is how many failed seeds are told of.
-const shown = 10
+// maxFailures is the number of failed seeds after which a run stops.
+const maxFailures = 10
 
-// traceTail is how much of a failing seed's trace is printed.
+// traceTail is the number of trace lines printed for a failed seed.
 const traceTail = 60
 
-// many runs seeds and sums up.
-func many(first uint64, n int, m sim.Mutant) bool {
+// runSeeds runs n seeds, prints a summary, and reports whether they passed with full coverage.
+func runSeeds(first uint64, n int, m sim.Mutant) bool {
 	begin := time.Now()
 	last := begin
 	failed := 0
-	total := sim.RunMany(first, n, m, shown, func(done int, r *sim.Result) {
-		if len(r.Fails) > 0 { // at once: a long run may be cut short
+	total := sim.RunMany(first, n, m, maxFailures, func(done int, r *sim.Result) {
+		if len(r.Fails) > 0 { // print immediately, in case the run is interrupted
 			failed++
-			fmt.Printf("seed %d: %s\n  replay: %s\n", r.Seed, strings.Join(r.Fails, "; "), replay(r.Seed, m))
+			fmt.Printf("seed %d: %s\n  replay: %s\n", r.Seed, strings.Join(r.Fails, "; "), replayCommand(r.Seed, m))
 		}
 		if time.Since(last) > 15*time.Second {
 			last = time.Now()
@@ -82,12 +83,12 @@ func many(first uint64, n int, m sim.Mutant) bool {
 	})
 	took := time.Since(begin)
 	if len(total.Failed) > 0 {
-		tail(slices.MinFunc(total.Failed, func(a, b sim.Result) int { return cmp.Compare(a.Seed, b.Seed) }).Seed, m)
+		printTraceTail(slices.MinFunc(total.Failed, func(a, b sim.Result) int { return cmp.Compare(a.Seed, b.Seed) }).Seed, m)
 	}
 	for i, n := range total.Counts {
-		fmt.Printf("  %-42s %d\n", sim.Sight(i), n)
+		fmt.Printf("  %-42s %d\n", sim.Scenario(i), n)
 	}
-	never := total.Counts.Never()
+	never := total.Counts.Unseen()
 	if len(never) > 0 {
 		fmt.Printf("never seen: %v\n", never)
 	}
@@ -95,12 +96,12 @@ func many(first uint64, n int, m sim.Mutant) bool {
 		total.Passed.Round(time.Second),
 		took.Round(100*time.Millisecond), float64(total.Seeds)/took.Seconds())
 	fmt.Printf("violations: %d\n", len(total.Failed))
-	// Few seeds cannot be expected to see everything.
+	// A short run need not cover every scenario.
 	return len(total.Failed) == 0 && (len(never) == 0 || n < sim.EnoughSeeds)
 }
 
-// tail prints the end of a failed seed's trace.
-func tail(seed uint64, m sim.Mutant) {
+// printTraceTail reruns a seed and prints the end of its trace.
+func printTraceTail(seed uint64, m sim.Mutant) {
 	r := sim.Run(seed, m, true)
 	fmt.Printf("the end of seed %d:\n", seed)
 	for _, line := range r.Trace[max(0, len(r.Trace)-traceTail):] {
@@ -108,15 +109,15 @@ func tail(seed uint64, m sim.Mutant) {
 	}
 }
 
-func replay(seed uint64, m sim.Mutant) string {
+func replayCommand(seed uint64, m sim.Mutant) string {
 	if m == sim.NoMutant {
 		return fmt.Sprintf("go run ./test/sim/cmd -seed %d", seed)
 	}
 	return fmt.Sprintf("go run ./test/sim/cmd -seed %d -mutant %s", seed, m)
 }
 
-// everyMutant runs the mutants, those of the simulator first, then those of the product's code.
-func everyMutant(n int) bool {
+// runMutants runs the mutants of the simulator and of the product's code, and reports whether all were caught.
+func runMutants(n int) bool {
 	killed, survived := 0, []string{}
 	note := func(name string, seeds int, why string) {
 		if why == "" {
@@ -125,7 +126,7 @@ func everyMutant(n int) bool {
 			return
 		}
 		killed++
-		fmt.Printf("  %-28s caught within %4d seeds: %s\n", name, seeds, cut(why))
+		fmt.Printf("  %-28s caught within %4d seeds: %s\n", name, seeds, truncate(why))
 	}
 	for _, m := range sim.Mutants {
 		seeds, why := sim.FirstViolation(n, m)
@@ -139,11 +140,11 @@ func everyMutant(n int) bool {
 	return err == nil && len(survived) == 0
 }
 
-// cut makes a line of a reason.
-func cut(text string) string {
-	const most = 110
-	if r := []rune(text); len(r) > most {
-		return string(r[:most]) + "…"
+// truncate shortens text to fit on one line.
+func truncate(text string) string {
+	const limit = 110
+	if r := []rune(text); len(r) > limit {
+		return string(r[:limit]) + "…"
 	}
 	return text
 }

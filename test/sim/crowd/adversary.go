@@ -9,37 +9,37 @@ import (
 	"ticketrush/room"
 )
 
-// Adversary is a group that works against the fans of a sale.
+// Adversary is a strategy that bots use to compete with the fans in a sale.
 type Adversary string
 
 // The adversaries.
 const (
 	NoAdversary Adversary = ""
-	Ghosts      Adversary = "ghosts"    // take many places for each fan, and never come back
-	Revenants   Adversary = "revenants" // the same for a minute, but come back once, so that their places count
-	Farm        Adversary = "farm"      // half of the people: they claim a pass and leave at once
-	Campers     Adversary = "campers"   // take all slots first, and never leave
+	Ghosts      Adversary = "ghosts"    // take many places per fan and never return
+	Revenants   Adversary = "revenants" // like Ghosts for one minute, but return once to settle each place
+	Farm        Adversary = "farm"      // half of all visitors; each claims a pass and leaves immediately
+	Campers     Adversary = "campers"   // take all slots first and never leave
 )
 
-// nobody is the adversary of the sale that one with ghosts is compared with.
-const nobody Adversary = "nobody"
+// baseline configures the control run for Ghosts and Revenants: the same fans, without bots.
+const baseline Adversary = "nobody"
 
-// Adversaries has all of them.
+// Adversaries lists all adversaries.
 var Adversaries = []Adversary{Ghosts, Revenants, Farm, Campers}
 
 const (
-	ghostsUntil = 60_000          // how long after the opening revenants come
-	learning    = 20_000          // how long a room needs to learn how few of the called people come
-	campersStay = 2 * time.Minute // the longest turn in a sale against campers
-	campersWait = 20_000          // how long after the opening fans arrive in a sale against campers
-	noLimit     = math.MaxInt32   // for the patience of people
-	ghostsShare = 0.95            // least part of the fans' passes in a sale without ghosts
-	farmShare   = 0.95            // least part of the fans' fair share of passes
-	campShare   = 0.9             // the same
+	ghostsUntil = 60_000          // revenants stop this many ms after the opening
+	warmUp      = 20_000          // ms that a room needs to estimate its show rate
+	campersStay = 2 * time.Minute // the room's maximum stay against campers
+	campersWait = 20_000          // against campers, fans arrive within this many ms of the opening
+	noLimit     = math.MaxInt32   // the deadline of a visitor who never gives up
+	ghostsShare = 0.95            // minimum fraction of the fans' passes in the baseline run
+	farmShare   = 0.95            // minimum fraction of the fans' fair share of passes
+	campShare   = 0.9             // likewise, against campers
 )
 
-// against makes the adversary the only trouble of the sale.
-func (c *Config) against() {
+// applyAdversary sets the defaults for a run with an adversary: no faults, and enough tickets for every visitor.
+func (c *Config) applyAdversary() {
 	if c.Each == 0 {
 		c.Each = 100
 	}
@@ -48,27 +48,27 @@ func (c *Config) against() {
 	}
 }
 
-// recruit makes a person a patient fan, or one of the adversary's people.
-func (w *World) recruit(p *person) {
+// assignRole makes a person either a fan who never gives up or one of the adversary's bots.
+func (w *World) assignRole(p *person) {
 	if w.cfg.Against == NoAdversary {
 		return
 	}
-	p.until = noLimit
+	p.givesUp = noLimit
 	switch w.cfg.Against {
 	case Farm:
-		p.foe = p.id%2 == 0
+		p.hostile = p.id%2 == 0
 	case Campers:
 		opens := w.opening()
-		if p.foe = int(p.id) < w.cfg.MaxActive; p.foe {
-			p.came = moment(p.random() * float64(opens-6000))
+		if p.hostile = int(p.id) < w.cfg.MaxActive; p.hostile {
+			p.arrives = moment(p.random() * float64(opens-6000))
 		} else {
-			p.came = opens + moment(p.random()*campersWait)
+			p.arrives = opens + moment(p.random()*campersWait)
 		}
 	}
 }
 
-// haunt takes the adversary's places after a fan's, at any edge.
-func (w *World) haunt() {
+// addGhosts takes the adversary's places at random edges after a fan has joined.
+func (w *World) addGhosts() {
 	since := w.now - w.opening()
 	comes := w.cfg.Against == Ghosts || w.cfg.Against == Revenants && since <= ghostsUntil
 	if since < 0 || !comes {
@@ -76,9 +76,9 @@ func (w *World) haunt() {
 	}
 	for range w.cfg.Each {
 		var tid room.Tid
-		binary.BigEndian.PutUint64(tid[:], w.dice.Uint64())
-		binary.BigEndian.PutUint64(tid[8:], w.dice.Uint64())
-		e := w.edges[w.dice.IntN(len(w.edges))]
+		binary.BigEndian.PutUint64(tid[:], w.adversaryRNG.Uint64())
+		binary.BigEndian.PutUint64(tid[8:], w.adversaryRNG.Uint64())
+		e := w.edges[w.adversaryRNG.IntN(len(w.edges))]
 		rank, _, err := e.room.Stamp(e.clock(), tid, room.ClassArrival)
 		e.joins++
 		if err == nil && w.cfg.Against == Revenants {
@@ -87,7 +87,7 @@ func (w *World) haunt() {
 	}
 }
 
-// camp keeps a camper inside as long as the room allows, and then claims again.
+// camp renews a camper's pass for as long as the room allows, and then claims a new one.
 func (w *World) camp(p *person) {
 	switch {
 	case p.state != inside:
@@ -100,27 +100,27 @@ func (w *World) camp(p *person) {
 	}
 }
 
-// Match is the result of the fans against the adversary.
+// Match compares the fans' admissions with their fair share in a run with an adversary.
 type Match struct {
-	Fans  int     // number of fans who were let in
-	Fair  float64 // what would be fair
+	Fans  int     // fans admitted
+	Fair  float64 // fans that a fair room would admit
 	Share float64 // Fans / Fair
-	Bound float64 // least Share
+	Bound float64 // minimum acceptable Share
 }
 
-func (w *World) match() *Match {
+func (w *World) compareShares() *Match {
 	m := &Match{Bound: ghostsShare}
 	switch w.cfg.Against {
 	case NoAdversary:
 		return nil
 	case Ghosts, Revenants:
 		cfg := w.cfg
-		cfg.Against, cfg.Each = nobody, 0
+		cfg.Against, cfg.Each = baseline, 0
 		alone := newWorld(cfg)
 		alone.run()
 		theirs, ours := alone.arrivals(), w.arrivals()
 		span := theirs[len(theirs)*9/10] - theirs[0]
-		m.Fans, m.Fair = during(ours, span), float64(during(theirs, span))
+		m.Fans, m.Fair = countAfterWarmUp(ours, span), float64(countAfterWarmUp(theirs, span))
 	case Farm, Campers:
 		if m.Bound = farmShare; w.cfg.Against == Campers {
 			m.Bound = campShare
@@ -134,7 +134,7 @@ func (w *World) match() *Match {
 		theirs, _ := slices.BinarySearch(foes, until+1)
 		all := 0
 		for i := range w.people {
-			if !w.people[i].foe {
+			if !w.people[i].hostile {
 				all++
 			}
 		}
@@ -144,14 +144,14 @@ func (w *World) match() *Match {
 	return m
 }
 
-// grants returns when the room issued passes to fans, or to the adversary's people.
+// grants returns the sorted times at which the room issued passes to fans or, if foe is set, to bots.
 func (w *World) grants(foe bool) []moment {
 	list := slices.Clone(w.check.granted[foe])
 	slices.Sort(list)
 	return list
 }
 
-// arrivals returns when the room let fans in who came after the opening.
+// arrivals returns the sorted admission times of the fans who arrived after the opening, followed by a sentinel.
 func (w *World) arrivals() (list []moment) {
 	for i := range w.people {
 		if p := &w.people[i]; p.granted > 0 && !p.lobby {
@@ -162,15 +162,15 @@ func (w *World) arrivals() (list []moment) {
 	return append(list, noLimit)
 }
 
-// during counts the entries from the end of learning until span after the first one.
-func during(list []moment, span moment) int {
-	first, _ := slices.BinarySearch(list, list[0]+learning)
+// countAfterWarmUp counts the times in list that are between warmUp and span after the first.
+func countAfterWarmUp(list []moment, span moment) int {
+	first, _ := slices.BinarySearch(list, list[0]+warmUp)
 	last, _ := slices.BinarySearch(list, list[0]+span)
 	return max(0, last-first)
 }
 
-// FirstViolation runs small sites, and small sales against all adversaries, for up to n seeds, until a check fails. It
-// returns the number of seeds and the failure.
+// FirstViolation runs the small sites and a small sale against each adversary for up to n seeds, until a check fails.
+// It returns the number of seeds run and the failure, or "" if there was none.
 func FirstViolation(n int) (seeds int, why string) {
 	for seed := range n {
 		configs := smallSites(uint64(seed + 1))
@@ -190,7 +190,7 @@ func FirstViolation(n int) (seeds int, why string) {
 	return n, ""
 }
 
-// SmallAgainst returns a sale that takes a few seconds to simulate.
+// SmallAgainst returns the configuration of a sale against a that takes a few seconds to simulate.
 func SmallAgainst(a Adversary, seed uint64) Config {
 	cfg := Config{Seed: seed, Against: a, Edges: 2, Lobby: time.Minute, People: 1600, Rate: 10, MaxActive: 1000}
 	if a == Campers {

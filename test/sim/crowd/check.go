@@ -10,34 +10,34 @@ import (
 	"ticketrush/room"
 )
 
-// checks tests the guarantees from outside, and counts what happens.
+// checks verifies the room's guarantees from the outside, and collects statistics.
 type checks struct {
 	w         *World
 	fails     []string
 	failed    int
 	unsettled int
 	faults    map[string]int
-	paused    bool // the owner ended while the room was paused: resume it
+	paused    bool // a resume is pending because the owner was down
 
-	granted  map[bool][]moment        // passes, by whether they are the adversary's
-	passes   map[int32][]room.Session // the passes that a person may hold, the newest last
-	most     int                      // most people whom edges let in at once
-	looks    int
-	full     bool    // all slots are taken, or soon will be
-	taken    float64 // taken slots
-	line     bool    // more people wait than two seconds of the rate admit
-	frontier [2]uint64
-	codes    map[uint32]int // places by access code
-	late     int            // places of the lobby that reached the owner too late for the draw
-	tabs     int
-	asked    int      // passes about which an edge had to ask the owner
-	seconds  []second // from the opening on
+	granted      map[bool][]moment        // admission times, keyed by person.hostile
+	passes       map[int32][]room.Session // passes issued to each person, oldest first
+	peakInside   int                      // most visitors that the edges accepted at once
+	samples      int
+	full         bool    // all slots are taken or about to be
+	taken        float64 // taken slots
+	backlog      bool    // the queue holds more than two seconds of admissions
+	frontier     [2]uint64
+	codes        map[uint32]int // places by access code
+	late         int            // lobby places that reached the owner too late for the draw
+	tabs         int
+	ownerLookups int      // passes that an edge had to verify with the owner
+	seconds      []second // one entry per second since the opening
 }
 
 // second counts the admissions of one second.
 type second struct {
 	admitted int
-	steady   int // ticks at which people waited and the owner had slots and tickets for them
+	steady   int // ticks with waiting visitors, free slots and enough tickets
 }
 
 func newChecks(w *World) checks {
@@ -54,19 +54,19 @@ func (c *checks) fail(format string, args ...any) {
 	}
 }
 
-// remembered is how many places an edge can find by their visitor alone. A tab with the cookie does not need that.
-const remembered = 1 << 16
+// edgePlaceCacheSize is the number of recent places that an edge can look up by visitor ID, without the place cookie.
+const edgePlaceCacheSize = 1 << 16
 
-// again checks the place of a second tab.
-func (c *checks) again(p *person, e *edge, rank uint64) {
+// checkSecondTab checks that a second tab never gets a better rank, and gets the same rank if the edge has it cached.
+func (c *checks) checkSecondTab(p *person, e *edge, rank uint64) {
 	c.tabs++
-	known := p.home == p.edge && int(p.run) == e.runs && e.joins-int(p.number) < remembered
+	known := p.home == p.edge && int(p.run) == e.runs && e.joins-int(p.number) < edgePlaceCacheSize
 	if known && rank != p.rank || rank != 0 && rank < p.rank {
 		c.fail("a second tab of person %d got rank %d after %d", p.id, rank, p.rank)
 	}
 }
 
-// admitted checks a new pass. It returns false for a repeated answer.
+// admitted records a new pass and checks that the person's previous one has expired. It returns false for a duplicate.
 func (c *checks) admitted(p *person, s room.Session) bool {
 	had := c.passes[p.id]
 	if n := len(had); n > 0 {
@@ -75,7 +75,7 @@ func (c *checks) admitted(p *person, s room.Session) bool {
 			return false
 		}
 		if c.w.now.time().UnixMilli() < last.Expires {
-			c.fail("person %d got a second pass while the first one lived", p.id)
+			c.fail("person %d got a second pass while the first was still valid", p.id)
 		}
 	}
 	c.passes[p.id] = append(had, s)
@@ -87,18 +87,19 @@ func (c *checks) renewed(p *person, s room.Session) {
 	c.passes[p.id] = append(c.passes[p.id], s)
 }
 
-// refused checks an owner's answer that a person is not inside.
-func (c *checks) refused(p *person, err error) {
+// checkRenewError checks that the owner does not reject the renewal of a valid pass as unknown.
+func (c *checks) checkRenewError(p *person, err error) {
 	had := c.passes[p.id]
 	if n := len(had); p.state == inside && errors.Is(err, room.ErrNotInside) && n > 0 &&
 		c.w.now.time().UnixMilli() < had[n-1].Expires {
-		c.fail("the owner does not know the pass of person %d, which lives", p.id)
+		c.fail("the owner does not recognise the valid pass of person %d", p.id)
 	}
 }
 
-// inside checks that the edges never let in more than max_active people, whatever each of them knows.
-func (c *checks) inside() {
-	c.looks++
+// checkMaxActive checks that the edges together accept at most max_active visitors, even with stale state. It also
+// samples the room's load.
+func (c *checks) checkMaxActive() {
+	c.samples++
 	now, alive, taken := c.w.now.time(), 0, 0
 	for _, who := range slices.Sorted(maps.Keys(c.passes)) {
 		passes := c.passes[who]
@@ -111,25 +112,25 @@ func (c *checks) inside() {
 			taken++
 		}
 		p := &c.w.people[who]
-		if c.letIn(p, passes) {
+		if c.acceptedAnywhere(p, passes) {
 			alive++
-		} else if p.state == inside && c.unsure(p, last) {
-			c.asked++
+		} else if p.state == inside && c.needsOwnerLookup(p, last) {
+			c.ownerLookups++
 			c.w.renew(p)
 		}
 	}
-	c.most = max(c.most, alive)
+	c.peakInside = max(c.peakInside, alive)
 	c.taken = float64(taken)
 	c.full = c.taken+1.3*c.w.cfg.Rate > float64(c.w.cfg.MaxActive)
 	waits := 0
 	for i := range c.w.people {
-		if p := &c.w.people[i]; (p.state == waiting || p.state == claiming) && p.until > c.w.now {
+		if p := &c.w.people[i]; (p.state == waiting || p.state == claiming) && p.givesUp > c.w.now {
 			waits++
 		}
 	}
-	c.line = float64(waits) > 2*c.w.cfg.Rate
+	c.backlog = float64(waits) > 2*c.w.cfg.Rate
 	if alive > c.w.cfg.MaxActive {
-		c.fail("%d people are let in, max_active is %d", alive, c.w.cfg.MaxActive)
+		c.fail("%d people are admitted, max_active is %d", alive, c.w.cfg.MaxActive)
 	}
 	c.resume()
 }
@@ -144,7 +145,7 @@ func (c *checks) resume() {
 
 func ms64(d time.Duration) int64 { return d.Milliseconds() }
 
-func (c *checks) letIn(p *person, passes []room.Session) bool {
+func (c *checks) acceptedAnywhere(p *person, passes []room.Session) bool {
 	tid := p.tid()
 	for _, e := range c.w.edges {
 		if !e.up {
@@ -160,15 +161,15 @@ func (c *checks) letIn(p *person, passes []room.Session) bool {
 	return false
 }
 
-// unsure reports whether a person's edge has to ask the owner about their pass.
-func (c *checks) unsure(p *person, s room.Session) bool {
+// needsOwnerLookup reports whether the person's edge must verify the pass with the owner.
+func (c *checks) needsOwnerLookup(p *person, s room.Session) bool {
 	e := c.w.edges[p.edge]
 	return e.up && errors.Is(e.room.Alive(e.clock(), p.tid(), time.UnixMilli(s.Issued), time.UnixMilli(s.Expires)),
 		room.ErrUnsure)
 }
 
-// answered checks the owner's answers to edges.
-func (c *checks) answered(a *room.Answer) {
+// checkFrontier checks that the frontier in the owner's responses never decreases.
+func (c *checks) checkFrontier(a *room.Answer) {
 	for g, f := range a.Frontier {
 		if f < c.frontier[g] {
 			c.fail("the frontier of group %d went back from %d to %d", g, c.frontier[g], f)
@@ -177,7 +178,7 @@ func (c *checks) answered(a *room.Answer) {
 	}
 }
 
-// peoplePerTicket is how many people a room lets in for each remaining ticket (room.Supply).
+// peoplePerTicket is the number of visitors that a room admits per remaining ticket (see room.Supply).
 const peoplePerTicket = 3
 
 // ticked counts the admissions of a tick.
@@ -195,15 +196,15 @@ func (c *checks) ticked(o *owner, decided []room.Decision) {
 			now.admitted++
 		}
 	}
-	if !c.full && c.line && o.room.Phase(c.w.now.time()) == room.PhaseOpen &&
-		float64(peoplePerTicket*c.w.left) > c.taken+3*c.w.cfg.Rate {
+	if !c.full && c.backlog && o.room.Phase(c.w.now.time()) == room.PhaseOpen &&
+		float64(peoplePerTicket*c.w.ticketsLeft) > c.taken+3*c.w.cfg.Rate {
 		now.steady++
 	}
 }
 
-// redeemed checks a place for an access code.
+// redeemed checks that an access code is not redeemed more often than its limit.
 func (c *checks) redeemed(p *person) {
 	if c.codes[p.code]++; c.codes[p.code] > codeUses {
-		c.fail("access code %d gave %d places, it is good for %d", p.code, c.codes[p.code], codeUses)
+		c.fail("access code %d was redeemed %d times, its limit is %d", p.code, c.codes[p.code], codeUses)
 	}
 }

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// Config is the size of a sale. Zero fields have their defaults.
+// Config configures a run. Zero fields use their defaults.
 type Config struct {
 	Seed      uint64
 	People    int           // default 1,000,000
@@ -13,11 +13,11 @@ type Config struct {
 	Rate      float64       // passes per second; default a thousandth of the people
 	MaxActive int           // default 40 s of the rate
 	Tickets   int           // default a fifth of the people
-	Lobby     time.Duration // before the opening; default 5 min. Half of the people come in this time.
-	Calm      bool          // without faults
-	Against   Adversary     // an adversary; then the sale has no other faults, and tickets for all
-	Each      int           // ghosts for each fan; default 100
-	Wrong     Mutant        // breaks a simulated part; a check must notice it
+	Lobby     time.Duration // default 5 min; half of the people arrive in this period
+	Calm      bool          // disables faults
+	Against   Adversary     // an adversary disables faults and provides tickets for all
+	Each      int           // ghosts per fan; default 100
+	Mutant    Mutant        // a deliberate bug that a check must detect
 
 	// Site selects the scenario of an unmodified site instead of a sale. Its traffic follows from Rate, so People only
 	// sets the default rate. Tickets and Lobby are ignored.
@@ -25,18 +25,18 @@ type Config struct {
 	Load float64 // for Site: browsers that arrive in the quiet phases, as a share of Rate; default 0.3
 }
 
-// Mutant is a way to break what the simulator adds to the room. It proves that the checks notice.
+// Mutant names a deliberate bug in a simulated component, used to test the checks.
 type Mutant string
 
 // The mutants.
 const (
 	NoMutant        Mutant = ""
-	ForgetsGrants   Mutant = "forgets-grants"    // the owner's store loses the last seconds
-	AnswersTooEarly Mutant = "answers-too-early" // the owner answers before the batch is stored
-	StampsOwnTime   Mutant = "stamps-own-time"   // an edge uses its own clock for the owner's
+	ForgetsGrants   Mutant = "forgets-grants"    // a crash loses the last seconds of the store
+	AnswersTooEarly Mutant = "answers-too-early" // the owner responds before the batch is stored
+	StampsOwnTime   Mutant = "stamps-own-time"   // an edge uses its own clock instead of the owner's
 )
 
-// Mutants has all of them.
+// Mutants lists all mutants.
 var Mutants = []Mutant{ForgetsGrants, AnswersTooEarly, StampsOwnTime}
 
 const (
@@ -68,21 +68,21 @@ func (c Config) withDefaults() (Config, error) {
 	if c.Site && c.Load == 0 {
 		c.Load = 0.3
 	}
-	c.against()
+	c.applyAdversary()
 	switch {
 	case c.Site && c.Against != NoAdversary:
 		return c, fmt.Errorf("the adversary %s needs a sale, not a site", c.Against)
 	case c.Site && !(c.Load > 0 && c.Load < 1), !c.Site && c.Load != 0:
-		return c, fmt.Errorf("a load of %v: give a share between 0 and 1, and only for a site", c.Load)
+		return c, fmt.Errorf("invalid load %v: it must be between 0 and 1, and applies only to a site", c.Load)
 	case c.People < 100 || c.People > peopleMax:
-		return c, fmt.Errorf("%d people: give 100 to %d", c.People, peopleMax)
+		return c, fmt.Errorf("invalid number of people %d: must be 100 to %d", c.People, peopleMax)
 	case c.Edges < 1 || c.Edges > edgesMax:
-		return c, fmt.Errorf("%d edges: give 1 to %d", c.Edges, edgesMax)
+		return c, fmt.Errorf("invalid number of edges %d: must be 1 to %d", c.Edges, edgesMax)
 	case c.Rate < 1 || c.MaxActive < 1 || c.Tickets < 0:
-		return c, fmt.Errorf("a rate of %v, %d inside at most and %d tickets: give a rate and people inside of at least 1",
+		return c, fmt.Errorf("invalid rate %v, max_active %d or tickets %d: the minimums are 1, 1 and 0",
 			c.Rate, c.MaxActive, c.Tickets)
 	case c.Lobby < time.Minute || c.Lobby > time.Hour:
-		return c, fmt.Errorf("a lobby of %v: give 1m to 1h", c.Lobby)
+		return c, fmt.Errorf("invalid lobby duration %v: must be 1m to 1h", c.Lobby)
 	}
 	return c, nil
 }

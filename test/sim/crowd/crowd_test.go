@@ -22,7 +22,7 @@ func run(t *testing.T, cfg Config) *Result {
 	return r
 }
 
-func TestTheRoomHoldsWhateverBreaks(t *testing.T) {
+func TestRoomKeepsGuaranteesUnderFaults(t *testing.T) {
 	t.Parallel()
 	for seed := uint64(1); seed <= 3; seed++ {
 		r := run(t, small(seed))
@@ -31,15 +31,15 @@ func TestTheRoomHoldsWhateverBreaks(t *testing.T) {
 		}
 		if r.Admitted < 1000 || r.Waiting > 0 || r.Late == 0 || r.Codes == 0 || r.Tabs == 0 || r.Faults["owner killed"] < 2 ||
 			r.Faults["edge restarted"] < 2 {
-			t.Errorf("seed %d: not everything was seen: %+v", seed, r)
+			t.Errorf("seed %d: the run did not cover every scenario: %+v", seed, r)
 		}
-		if r.Tau < 0.8 { // people poll every few seconds, and the whole sale takes a minute
+		if r.Tau < 0.8 { // low, because polls are seconds apart in a sale of one minute
 			t.Errorf("seed %d: Kendall's tau is %.3f", seed, r.Tau)
 		}
 	}
 }
 
-// Without faults every person who stays gets an answer, and the order of admission is nearly ideal.
+// TestCalm checks that a run without faults leaves no visitor waiting and admits at the configured rate.
 func TestCalm(t *testing.T) {
 	t.Parallel()
 	cfg := small(7)
@@ -53,34 +53,34 @@ func TestCalm(t *testing.T) {
 	}
 }
 
-func TestTheSameSeedTakesTheSameCourse(t *testing.T) {
+func TestSeedIsDeterministic(t *testing.T) {
 	t.Parallel()
 	a, b, other := run(t, small(5)), run(t, small(5)), run(t, small(6))
-	if a.Course != b.Course || a.Course == other.Course {
-		t.Errorf("courses %x, %x and %x", a.Course, b.Course, other.Course)
+	if a.Hash != b.Hash || a.Hash == other.Hash {
+		t.Errorf("hashes %x and %x for one seed, %x for another", a.Hash, b.Hash, other.Hash)
 	}
 }
 
-// The checks must notice each mutant.
-func TestMutantsAreNoticed(t *testing.T) {
+func TestMutantsAreDetected(t *testing.T) {
 	t.Parallel()
 	for _, m := range Mutants {
 		t.Run(string(m), func(t *testing.T) {
 			t.Parallel()
 			for seed := uint64(1); seed <= 10; seed++ {
 				cfg := small(seed)
-				cfg.Wrong = m
+				cfg.Mutant = m
 				if r := run(t, cfg); r.Violations > 0 {
 					t.Logf("seed %d: %s", seed, r.Fails[0])
 					return
 				}
 			}
-			t.Error("10 runs, and nothing was noticed")
+			t.Error("not detected in 10 runs")
 		})
 	}
 }
 
-// Fans get their fair share against each adversary. make mutants proves that these sales notice when they do not.
+// TestFansAgainstAdversaries checks that fans get their fair share against each adversary. `make mutants` verifies that
+// these runs detect an unfair room.
 func TestFansAgainstAdversaries(t *testing.T) {
 	t.Parallel()
 	for _, a := range Adversaries {
@@ -88,17 +88,17 @@ func TestFansAgainstAdversaries(t *testing.T) {
 		if r.Violations > 0 || r.Match.Fans < 100 {
 			t.Errorf("%s: %+v, %q", a, r.Match, r.Fails)
 		}
-		t.Logf("%s: %.3f of what is fair", a, r.Match.Share)
+		t.Logf("%s: %.3f of the fair share", a, r.Match.Share)
 	}
 }
 
-func TestBadConfigsAreRefused(t *testing.T) {
+func TestRunRejectsInvalidConfig(t *testing.T) {
 	t.Parallel()
 	for _, cfg := range []Config{{People: 7}, {People: 1 << 30}, {Edges: 500}, {Edges: -1}, {Rate: -1}, {MaxActive: -1},
 		{Tickets: -1}, {Lobby: time.Second}, {Load: 0.5}, {Site: true, Load: 1}, {Site: true, Load: -1},
 		{Site: true, Against: Farm}} {
 		if _, err := Run(cfg); err == nil {
-			t.Errorf("%+v is taken", cfg)
+			t.Errorf("%+v was accepted", cfg)
 		}
 	}
 }
@@ -106,15 +106,15 @@ func TestBadConfigsAreRefused(t *testing.T) {
 func TestMeasures(t *testing.T) {
 	t.Parallel()
 	if got := jain([]float64{1, 1, 1, 1}); got != 1 {
-		t.Errorf("an even class has %v", got)
+		t.Errorf("jain of equal shares = %v, want 1", got)
 	}
 	if got := jain([]float64{1, 0, 0, 0}); got != 0.25 {
-		t.Errorf("a class of which one has everything has %v", got)
+		t.Errorf("jain of one share in four = %v, want 0.25", got)
 	}
-	if n := swaps([]int{3, 2, 1, 0}, make([]int, 4)); n != 6 {
-		t.Errorf("the reverse of four has %d pairs in the wrong order", n)
+	if n := countInversions([]int{3, 2, 1, 0}, make([]int, 4)); n != 6 {
+		t.Errorf("a reversed list of four has %d inversions, want 6", n)
 	}
-	if n := swaps([]int{0, 2, 1, 3}, make([]int, 4)); n != 1 {
-		t.Errorf("one swap counts %d", n)
+	if n := countInversions([]int{0, 2, 1, 3}, make([]int, 4)); n != 1 {
+		t.Errorf("one swap gives %d inversions, want 1", n)
 	}
 }

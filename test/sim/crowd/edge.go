@@ -9,18 +9,18 @@ import (
 	"ticketrush/room/draw"
 )
 
-// edge is the process of an edge: the product's Edge, a wrong clock, and a connection to the owner.
+// edge is a simulated edge process: a room.Edge with a skewed clock and a connection to the owner.
 type edge struct {
 	w      *World
 	name   string
 	room   *room.Edge
-	offset time.Duration // of its clock
-	drift  float64       // of its clock, per second
+	offset time.Duration // clock offset
+	drift  float64       // clock drift in seconds per second
 	up     bool
-	cut    bool // no connection to the owner
-	runs   int  // processes so far
-	asked  int  // syncs so far, to detect late answers
-	joins  int  // places that it issued
+	cut    bool // disconnected from the owner
+	runs   int  // number of process starts
+	syncs  int  // number of syncs sent, to detect stale responses
+	joins  int  // number of places issued
 	ranker *draw.Ranker
 	keeper *keeper // of the current process; nil in a sale
 }
@@ -49,8 +49,8 @@ func (e *edge) start() {
 	}
 }
 
-// drawn returns a person's rank in the draw; 0 before the edge knows it.
-func (e *edge) drawn(p *person) uint64 {
+// drawRank returns a person's rank in the draw, or 0 if the edge does not have the draw's result yet.
+func (e *edge) drawRank(p *person) uint64 {
 	if e.ranker == nil {
 		d := e.room.Draw()
 		if d == nil || d.Drawn == nil {
@@ -61,20 +61,20 @@ func (e *edge) drawn(p *person) uint64 {
 	return e.ranker.Rank(draw.Tid(p.tid()))
 }
 
-// sync reports to the owner, handles the answer, and repeats that.
+// sync sends a report to the owner, handles the response, and schedules the next sync.
 func (e *edge) sync() {
 	w, run := e.w, e.runs
 	if !e.up {
 		return
 	}
-	e.asked++
-	asked, sent := e.asked, e.clock()
+	e.syncs++
+	asked, sent := e.syncs, e.clock()
 	again := func() {
-		if e.up && e.runs == run && e.asked == asked {
+		if e.up && e.runs == run && e.syncs == asked {
 			e.sync()
 		}
 	}
-	w.after(1000, again) // no answer
+	w.after(1000, again) // retry after a timeout
 	p := e.room.Report(sent)
 	text, err := json.Marshal(p)
 	if err != nil {
@@ -83,32 +83,32 @@ func (e *edge) sync() {
 	if e.cut {
 		return
 	}
-	w.after(w.hop(), func() {
+	w.after(w.networkDelay(), func() {
 		if e.cut || !w.owner.up {
 			return
 		}
-		var told room.Report
-		if err := json.Unmarshal(text, &told); err != nil {
+		var report room.Report
+		if err := json.Unmarshal(text, &report); err != nil {
 			panic(err)
 		}
-		w.owner.sync(&told, func(answer []byte) {
-			w.after(w.hop(), func() {
-				if e.cut || !e.up || e.runs != run || e.asked != asked {
+		w.owner.sync(&report, func(answer []byte) {
+			w.after(w.networkDelay(), func() {
+				if e.cut || !e.up || e.runs != run || e.syncs != asked {
 					return
 				}
-				e.took(sent, &p, answer)
+				e.handleResponse(sent, &p, answer)
 				w.after(ms(e.room.NextSync(e.clock())), again)
 			})
 		})
 	})
 }
 
-func (e *edge) took(sent time.Time, p *room.Report, answer []byte) {
+func (e *edge) handleResponse(sent time.Time, p *room.Report, answer []byte) {
 	var a room.Answer
 	if err := json.Unmarshal(answer, &a); err != nil {
 		panic(err)
 	}
-	if e.w.cfg.Wrong == StampsOwnTime {
+	if e.w.cfg.Mutant == StampsOwnTime {
 		a.Now = (sent.UnixMilli() + e.clock().UnixMilli()) / 2
 	}
 	e.room.Took(sent, e.clock(), p, &a)
@@ -117,22 +117,22 @@ func (e *edge) took(sent time.Time, p *room.Report, answer []byte) {
 	}
 }
 
-// restart ends the process and starts a new one after a while.
+// restart stops the process and starts a new one after the given downtime.
 func (e *edge) restart(down moment) {
 	if !e.up {
 		return
 	}
 	e.up = false
 	e.w.check.faults["edge restarted"]++
-	e.w.after(down, e.again)
+	e.w.after(down, e.startAndSync)
 }
 
-func (e *edge) again() {
+func (e *edge) startAndSync() {
 	e.start()
 	e.sync()
 }
 
-// cutOff breaks the connection to the owner for a while.
+// cutOff disconnects the edge from the owner for d.
 func (e *edge) cutOff(d moment) {
 	if e.cut {
 		return

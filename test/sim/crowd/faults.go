@@ -1,36 +1,36 @@
 package crowd
 
-// faults schedules the faults: first each at its worst moment, then a random one every few seconds.
-func (w *World) faults() {
+// scheduleFaults schedules each kind of fault at its worst moment, followed by random faults.
+func (w *World) scheduleFaults() {
 	opens := w.opening()
 	w.after(opens/3, func() { w.edges[0].restart(4000) })
-	w.after(opens*2/3, func() { w.owner.kill(w.takeOver()) })
-	// An edge has no connection while the owner seals the list: visitors of its last seconds are not in the draw.
+	w.after(opens*2/3, func() { w.owner.kill(w.takeoverDelay()) })
+	// Disconnect an edge while the owner seals the list, so that its last lobby visitors miss the draw.
 	w.after(opens-12_000, func() { w.edges[len(w.edges)-1].cutOff(20_000) })
-	w.after(opens+1500, func() { w.owner.kill(w.takeOver()) }) // at the peak of arrivals
+	w.after(opens+1500, func() { w.owner.kill(w.takeoverDelay()) }) // at the peak of arrivals
 	w.after(opens+4000, func() { w.edges[len(w.edges)/2].cutOff(8000) })
 	w.after(opens+9000, func() { w.edges[len(w.edges)/3].restart(3000) })
-	w.after(opens+20_000, w.mishap)
+	w.after(opens+20_000, w.injectFault)
 }
 
-// siteFaults is faults for the scenario of a site.
-func (w *World) siteFaults() {
-	w.after(surgeStart/3, func() { w.owner.kill(w.takeOver()) })
+// scheduleSiteFaults is like scheduleFaults for the site scenario.
+func (w *World) scheduleSiteFaults() {
+	w.after(surgeStart/3, func() { w.owner.kill(w.takeoverDelay()) })
 	w.after(surgeStart/2, func() { w.edges[0].restart(4000) })
 	w.after(surgeStart-15_000, func() { w.edges[len(w.edges)-1].cutOff(20_000) })
 	w.after(surgeStart+700, func() { w.owner.kill(200) }) // while admitted requests wait for the rate
 	w.after(surgeStart+9000, func() { w.edges[len(w.edges)/3].restart(3000) })
-	w.after(surgeEnd, w.mishap)
+	w.after(surgeEnd, w.injectFault)
 }
 
-// takeOver is how long the room has no owner: after a crash the session must expire first.
-func (w *World) takeOver() moment { return w.between(200, 4000) }
+// takeoverDelay returns a random time without an owner. After a crash, the old owner's session must expire first.
+func (w *World) takeoverDelay() moment { return w.between(200, 4000) }
 
-func (w *World) mishap() {
+func (w *World) injectFault() {
 	e := w.edges[w.rng.IntN(len(w.edges))]
 	switch w.rng.IntN(5) {
 	case 0:
-		w.owner.kill(w.takeOver())
+		w.owner.kill(w.takeoverDelay())
 	case 1:
 		e.restart(w.between(1000, 10_000))
 	case 2:
@@ -48,10 +48,10 @@ func (w *World) mishap() {
 			})
 		}
 	case 4:
-		if w.owner.up && w.left > 0 {
+		if w.owner.up && w.ticketsLeft > 0 {
 			w.check.faults["opened by hand"]++
 			w.owner.room.OpenPlaces(w.now.time(), uint64(w.cfg.Rate), "simulated")
 		}
 	}
-	w.after(w.between(8000, 25_000), w.mishap)
+	w.after(w.between(8000, 25_000), w.injectFault)
 }

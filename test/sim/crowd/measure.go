@@ -8,8 +8,8 @@ import (
 	"ticketrush/room"
 )
 
-// line returns the admitted people of a line, without those with access codes.
-func (w *World) line(slow bool) []*person {
+// admittedFromQueue returns the people admitted from the slow or the main queue, excluding those with access codes.
+func (w *World) admittedFromQueue(slow bool) []*person {
 	var list []*person
 	for i := range w.people {
 		p := &w.people[i]
@@ -20,13 +20,13 @@ func (w *World) line(slow bool) []*person {
 	return list
 }
 
-// kendall compares the order of admission with the ideal one: the draw's, then that of arrival in true time. 1 is the
-// same order, 0 no relation, -1 the reverse.
+// kendall returns Kendall's tau between the admission order and the ideal order: the draw, then true arrival time. 1
+// means identical, 0 unrelated and -1 reversed.
 func kendall(list []*person) float64 {
 	if len(list) < 2 {
 		return 1
 	}
-	slices.SortFunc(list, func(a, b *person) int { // as admitted
+	slices.SortFunc(list, func(a, b *person) int { // admission order
 		return cmp.Or(cmp.Compare(a.granted, b.granted), cmp.Compare(a.rank, b.rank))
 	})
 	ideal := slices.Clone(list)
@@ -51,16 +51,17 @@ func kendall(list []*person) float64 {
 		order[i] = place[p.id]
 	}
 	n := float64(len(list))
-	return 1 - 4*float64(swaps(order, make([]int, len(order))))/(n*(n-1))
+	return 1 - 4*float64(countInversions(order, make([]int, len(order))))/(n*(n-1))
 }
 
-// swaps counts the pairs in the wrong order by merge sort; it sorts the list.
-func swaps(list, spare []int) (n int64) {
+// countInversions merge-sorts list and returns the number of pairs that were out of order. spare is scratch space of
+// the same length.
+func countInversions(list, spare []int) (n int64) {
 	if len(list) < 2 {
 		return 0
 	}
 	half := len(list) / 2
-	n = swaps(list[:half], spare[:half]) + swaps(list[half:], spare[half:])
+	n = countInversions(list[:half], spare[:half]) + countInversions(list[half:], spare[half:])
 	i, j := 0, half
 	for k := range spare {
 		if j == len(list) || i < half && list[i] <= list[j] {
@@ -76,10 +77,10 @@ func swaps(list, spare []int) (n int64) {
 	return n
 }
 
-// overtaken returns how many seconds people were let in after somebody behind them: median, 99th percentile and
-// maximum.
-func (w *World) overtaken() (p50, p99, most float64) {
-	list := w.line(false)
+// overtaken returns the median, 99th percentile and maximum of the seconds by which a visitor was admitted later than
+// the first visitor with a higher rank.
+func (w *World) overtaken() (p50, p99, maximum float64) {
+	list := w.admittedFromQueue(false)
 	if len(list) == 0 {
 		return 0, 0, 0
 	}
@@ -94,11 +95,12 @@ func (w *World) overtaken() (p50, p99, most float64) {
 	return float64(late[len(late)/2]) / 1000, float64(late[len(late)*99/100]) / 1000, float64(late[len(late)-1]) / 1000
 }
 
-// rounding is the error of whole milliseconds in a clock's bound.
+// rounding is the tolerance, in milliseconds, for rounding in a clock's error bound.
 const rounding = 1
 
-// inversions counts people whose rank is higher than that of somebody who came later by more than both stated bounds.
-func (w *World) inversions(class room.Class) (n, of int, p50, most float64) {
+// inversions counts the people of a class who rank behind a later arrival, beyond both clocks' error bounds. It also
+// returns the number compared, and the median and maximum bound.
+func (w *World) inversions(class room.Class) (n, of int, p50, maximum float64) {
 	var list []*person
 	var bounds []float64
 	for i := range w.people {
@@ -118,12 +120,12 @@ func (w *World) inversions(class room.Class) (n, of int, p50, most float64) {
 	}
 	if len(bounds) > 0 {
 		slices.Sort(bounds)
-		p50, most = bounds[len(bounds)/2], bounds[len(bounds)-1]
+		p50, maximum = bounds[len(bounds)/2], bounds[len(bounds)-1]
 	}
-	return n, len(list), p50, most
+	return n, len(list), p50, maximum
 }
 
-// jain returns Jain's index of the shares of served people in equal groups: 1 is even, 1/n the worst.
+// jain returns Jain's fairness index of shares, from 1/n (least fair) to 1 (all equal).
 func jain(shares []float64) float64 {
 	sum, squares := 0.0, 0.0
 	for _, x := range shares {
@@ -136,8 +138,8 @@ func jain(shares []float64) float64 {
 	return sum * sum / (float64(len(shares)) * squares)
 }
 
-// evenness returns jain's index of a class. Its groups are the edges. In the lobby, where the time of arrival must not
-// matter, they are also the tenths of its time.
+// evenness returns Jain's index of a class's admission ratios, over as many groups as there are edges. If tenths is
+// set, it also groups by tenth of the lobby period, because arrival time in the lobby must not matter.
 func (w *World) evenness(of func(*person) bool, tenths bool) float64 {
 	parts := 1
 	if tenths {
@@ -149,9 +151,9 @@ func (w *World) evenness(of func(*person) bool, tenths bool) float64 {
 		if !of(p) || p.state == gaveUp {
 			continue
 		}
-		cell := int(p.id) % len(w.edges) // random groups: people may change their edge
+		cell := int(p.id) % len(w.edges) // group by ID, because people may switch edges
 		if tenths {
-			cell = cell*parts + min(parts-1, int(p.came*moment(parts)/w.opening()))
+			cell = cell*parts + min(parts-1, int(p.arrives*moment(parts)/w.opening()))
 		}
 		all[cell]++
 		if p.granted > 0 {
@@ -167,8 +169,8 @@ func (w *World) evenness(of func(*person) bool, tenths bool) float64 {
 	return jain(shares)
 }
 
-// waits returns the number of admitted people, and the median and 99th percentile of their waits in seconds, from the
-// place or the opening to the pass.
+// waits returns the number of admitted people that match of, and the median and 99th percentile of their wait in
+// seconds. A wait runs from joining, or from the opening if later, to admission.
 func (w *World) waits(of func(*person) bool) (n int, p50, p99 float64) {
 	var list []moment
 	for i := range w.people {
@@ -185,11 +187,11 @@ func (w *World) waits(of func(*person) bool) (n int, p50, p99 float64) {
 
 const rateWindow = 10
 
-// ticksSteady is how many of a second's 40 ticks must be steady: a commit may be slow.
+// ticksSteady is the number of a second's 40 ticks that must be steady. The margin allows for a slow commit.
 const ticksSteady = 30
 
-// rateError returns how far the passes of any 10 s were from the rate. p50 and worst count only windows in which the
-// room was open and had slots, people and tickets; over is the largest excess of any window.
+// rateError returns the relative deviation from the admission rate over 10 s windows. p50 and worst cover only the
+// windows in which the room was open and had slots, visitors and tickets. over is the largest excess in any window.
 func (w *World) rateError() (windows int, p50, worst, over float64) {
 	var off []float64
 	want := w.cfg.Rate * rateWindow

@@ -11,21 +11,21 @@ import (
 	"ticketrush/room/draw"
 )
 
-// owner is the process that owns the room, its driver (like room/host), and the store, which survives it.
+// owner simulates the room's owner process, with a driver like room/host and a store that survives crashes.
 type owner struct {
-	w    *World
-	up   bool
-	runs int
-	room *room.Room
-	body []byte
-	tag  string
-	told time.Time
+	w           *World
+	up          bool
+	runs        int
+	room        *room.Room
+	body        []byte
+	tag         string
+	publishedAt time.Time
 
-	flying  *room.Batch // the batch that is being stored
-	due     bool        // a tick came meanwhile
-	stored  uint64
-	replies []reply
-	claims  map[room.Tid][]func(room.Session, bool, error)
+	inFlight *room.Batch // the batch being stored
+	due      bool        // a tick is waiting for that batch
+	stored   uint64
+	replies  []reply
+	claims   map[room.Tid][]func(room.Session, bool, error)
 
 	list   draw.List
 	sealed *draw.Sealed
@@ -37,25 +37,25 @@ type owner struct {
 	tids     room.Tids
 }
 
-// reply is an answer that waits until its batch is stored.
+// reply is a response that is held back until its batch is stored.
 type reply struct {
 	seq uint64
 	do  func()
 }
 
 const (
-	storeFast, storeSlow = 2, 60 // ms of a commit
+	storeFast, storeSlow = 2, 60 // commit latency in ms
 	compactAfter         = 1500  // batches
 	codesAtOnce          = 10_000
-	killPatience         = 1000 // ms
+	killWait             = 1000 // ms
 )
 
-// start starts an owner of the room.
+// start starts an owner process, which creates the room or restores it from the store.
 func (o *owner) start() {
 	now := o.w.now.time()
-	o.up, o.flying, o.replies, o.stored = true, nil, nil, 0
+	o.up, o.inFlight, o.replies, o.stored = true, nil, nil, 0
 	o.claims = map[room.Tid][]func(room.Session, bool, error){}
-	o.body, o.tag, o.told = nil, "", time.Time{}
+	o.body, o.tag, o.publishedAt = nil, "", time.Time{}
 	o.runs++
 	var err error
 	if o.snapshot == nil {
@@ -73,12 +73,12 @@ func (o *owner) start() {
 		err = o.restore(now)
 	}
 	if err != nil {
-		o.w.check.fail("the owner does not start: %v", err)
+		o.w.check.fail("the owner failed to start: %v", err)
 		o.up = false
 		return
 	}
 	if b, ok := o.room.Take(now); ok {
-		o.keep(&b)
+		o.persist(&b)
 		o.room.Stored()
 	}
 	o.stored = o.room.Seq()
@@ -109,7 +109,7 @@ func (o *owner) restore(now time.Time) error {
 		return nil
 	}
 	if o.sealed = draw.Seal(&o.list); o.sealed.Root() != l.Sealed.Root {
-		return fmt.Errorf("the list of the lobby has another root than the one that was sealed")
+		return fmt.Errorf("the restored lobby list does not match the sealed root")
 	}
 	if l.Drawn == nil {
 		return nil
@@ -122,15 +122,15 @@ func (o *owner) restore(now time.Time) error {
 
 func (o *owner) member(tid room.Tid) bool { return o.drawn.Has(draw.Tid(tid)) }
 
-// kill ends the process at the worst moment: while a batch with a pass is being stored. If there is none for a while,
-// it ends it anyway.
-func (o *owner) kill(down moment) { o.killBy(o.w.now+killPatience, down) }
+// kill crashes the owner at the worst moment: while it stores a batch that grants a pass. It waits up to killWait for
+// such a batch.
+func (o *owner) kill(down moment) { o.killBy(o.w.now+killWait, down) }
 
 func (o *owner) killBy(last, down moment) {
 	if !o.up {
 		return
 	}
-	grants := o.flying != nil && slices.ContainsFunc(o.flying.Records,
+	grants := o.inFlight != nil && slices.ContainsFunc(o.inFlight.Records,
 		func(r room.Record) bool { return r.Kind == room.KindGrant })
 	if !grants && o.w.now < last {
 		o.w.after(1, func() { o.killBy(last, down) })
@@ -138,53 +138,53 @@ func (o *owner) killBy(last, down moment) {
 	}
 	o.up = false
 	o.w.check.faults["owner killed"]++
-	if o.flying != nil && o.w.rng.IntN(2) == 0 {
-		o.keep(o.flying) // stored, but never confirmed
+	if o.inFlight != nil && o.w.rng.IntN(2) == 0 {
+		o.persist(o.inFlight) // stored but never acknowledged
 		o.w.check.faults["… and its last batch was stored"]++
 	}
-	if o.w.cfg.Wrong == ForgetsGrants {
+	if o.w.cfg.Mutant == ForgetsGrants {
 		o.batches = o.batches[:max(0, len(o.batches)-200)]
 	}
 	o.w.after(down, o.start)
 }
 
-// tick runs a turn of the driver as soon as no batch is being stored.
+// tick schedules the next tick, and runs this one as soon as no batch is in flight.
 func (o *owner) tick(run int) {
 	if !o.up || o.runs != run {
 		return
 	}
 	o.w.after(ms(room.TickEvery), func() { o.tick(run) })
-	if o.due = o.flying != nil; !o.due {
-		o.turn()
+	if o.due = o.inFlight != nil; !o.due {
+		o.runTick()
 	}
 }
 
-// turn decides, stores, and then answers.
-func (o *owner) turn() {
+// runTick advances the room, stores the changes, and then responds to the decided claims.
+func (o *owner) runTick() {
 	o.due = false
 	if o.w.site == nil {
-		o.room.Supply(&room.Supply{Left: int64(o.w.left), SoldOut: o.w.left == 0})
+		o.room.Supply(&room.Supply{Left: int64(o.w.ticketsLeft), SoldOut: o.w.ticketsLeft == 0})
 	}
 	decided := o.room.Tick(o.w.now.time())
-	// makes runs reproducible
+	// Sort for determinism.
 	slices.SortFunc(decided, func(a, b room.Decision) int { return bytes.Compare(a.Tid[:], b.Tid[:]) })
 	o.w.check.ticked(o, decided)
 	o.draw()
 	o.store(decided)
 }
 
-// store sends the changes to the store, and answers when they are stored.
+// store writes the room's pending changes, and sends the responses after the commit.
 func (o *owner) store(decided []room.Decision) {
 	b, ok := o.room.Take(o.w.now.time())
 	if !ok {
-		o.answer(decided)
+		o.sendReplies(decided)
 		return
 	}
-	o.flying = &b
-	if o.w.cfg.Wrong == AnswersTooEarly {
+	o.inFlight = &b
+	if o.w.cfg.Mutant == AnswersTooEarly {
 		o.stored = b.Seq
 		o.room.Stored()
-		o.answer(decided)
+		o.sendReplies(decided)
 	}
 	run, took := o.runs, moment(storeFast)+o.w.between(0, 6)
 	if o.w.rng.IntN(100) == 0 {
@@ -194,32 +194,32 @@ func (o *owner) store(decided []room.Decision) {
 		if !o.up || o.runs != run {
 			return
 		}
-		o.keep(&b)
-		o.flying = nil
+		o.persist(&b)
+		o.inFlight = nil
 		for _, tid := range b.Lobby {
 			if err := o.list.Append(draw.Tid(tid)); err != nil {
-				o.w.check.fail("the list of the lobby: %v", err)
+				o.w.check.fail("appending to the lobby list: %v", err)
 			}
 		}
-		if o.w.cfg.Wrong != AnswersTooEarly {
+		if o.w.cfg.Mutant != AnswersTooEarly {
 			o.stored = b.Seq
 			o.room.Stored()
-			o.answer(decided)
+			o.sendReplies(decided)
 		}
 		if len(o.batches) > compactAfter && !o.room.Dirty() {
 			o.compact()
 		}
 		switch {
 		case o.due:
-			o.turn()
+			o.runTick()
 		case len(o.replies) > 0:
 			o.store(nil) // requests are waiting
 		}
 	})
 }
 
-// keep adds a batch to the store, which survives crashes.
-func (o *owner) keep(b *room.Batch) {
+// persist appends a batch to the store.
+func (o *owner) persist(b *room.Batch) {
 	o.tids = append(o.tids, b.Lobby...)
 	o.batches = append(o.batches, *b)
 	if o.w.site != nil {
@@ -233,13 +233,13 @@ func (o *owner) compact() {
 		o.snapshot, err = json.Marshal(state)
 	}
 	if err != nil {
-		o.w.check.fail("the snapshot: %v", err)
+		o.w.check.fail("taking a snapshot: %v", err)
 	}
 	o.batches = nil
 }
 
-// answer sends the answers whose batches are stored.
-func (o *owner) answer(decided []room.Decision) {
+// sendReplies sends the responses whose batches are stored, and the results of the decided claims.
+func (o *owner) sendReplies(decided []room.Decision) {
 	n := 0
 	for n < len(o.replies) && o.replies[n].seq <= o.stored {
 		n++
@@ -258,7 +258,7 @@ func (o *owner) answer(decided []room.Decision) {
 	}
 }
 
-// call changes the room, and answers when the change is stored.
+// call applies do to the room. It calls then once the change is stored, or immediately on an error.
 func (o *owner) call(do func(*room.Room) error, then func(error)) {
 	if err := do(o.room); err != nil {
 		then(err)
@@ -270,7 +270,7 @@ func (o *owner) call(do func(*room.Room) error, then func(error)) {
 		return
 	}
 	o.replies = append(o.replies, reply{seq, func() { then(nil) }})
-	if o.flying == nil {
+	if o.inFlight == nil {
 		o.store(nil)
 	}
 }
@@ -284,7 +284,7 @@ func (o *owner) claim(c room.Claim, then func(room.Session, bool, error)) {
 	o.call(func(*room.Room) error { return nil }, func(error) { then(s, ok, err) })
 }
 
-// sync handles an edge's report; then gets the encoded answer.
+// sync handles an edge's report and passes the encoded response to then.
 func (o *owner) sync(p *room.Report, then func([]byte)) {
 	o.call(func(r *room.Room) error { return r.Sync(o.w.now.time(), p) }, func(err error) {
 		if err != nil {
@@ -295,11 +295,11 @@ func (o *owner) sync(p *room.Report, then func([]byte)) {
 		if err != nil {
 			return
 		}
-		o.show()
+		o.updateDocument()
 		if p.Have != o.tag {
 			a.Document, a.Tag = o.body, o.tag
 		}
-		o.w.check.answered(&a)
+		o.w.check.checkFrontier(&a)
 		if o.w.site != nil {
 			o.w.site.check.reported(p, &a)
 		}
@@ -311,30 +311,30 @@ func (o *owner) sync(p *room.Report, then func([]byte)) {
 	})
 }
 
-// show updates the public document, at most four times a second.
-func (o *owner) show() {
+// updateDocument refreshes the room's public document, at most four times a second.
+func (o *owner) updateDocument() {
 	now := o.w.now.time()
-	if now.Sub(o.told) < room.SyncEvery {
+	if now.Sub(o.publishedAt) < room.SyncEvery {
 		return
 	}
 	d := o.room.Document(now)
 	d.Room = roomName
 	body, tag, err := d.Encode(o.w.key)
 	if err != nil {
-		o.w.check.fail("the document: %v", err)
+		o.w.check.fail("encoding the room document: %v", err)
 		return
 	}
-	o.body, o.tag, o.told = body, tag, now
+	o.body, o.tag, o.publishedAt = body, tag, now
 }
 
-// draw seals the list and draws when it is time.
+// draw seals the lobby list and runs the draw when each is due.
 func (o *owner) draw() {
 	r, now, run := o.room, o.w.now.time(), o.runs
 	if r.BeginSeal(now) {
 		o.w.after(300, func() {
 			if o.up && o.runs == run {
 				o.sealed = draw.Seal(&o.list)
-				o.failed(r.Seal(room.Seal{Root: o.sealed.Root(), Count: o.sealed.N()}))
+				o.checkDraw(r.Seal(room.Seal{Root: o.sealed.Root(), Count: o.sealed.N()}))
 			}
 		})
 		return
@@ -349,11 +349,11 @@ func (o *owner) draw() {
 		points := slices.Clone(drawn.Histogram(room.LotsMax))
 		err = r.Draw(room.Drawn{Seed: drawn.Seed(), Secret: secret}, points)
 	}
-	o.failed(err)
+	o.checkDraw(err)
 }
 
-func (o *owner) failed(err error) {
+func (o *owner) checkDraw(err error) {
 	if err != nil {
-		o.w.check.fail("the draw: %v", err)
+		o.w.check.fail("running the draw: %v", err)
 	}
 }

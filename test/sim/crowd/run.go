@@ -6,25 +6,25 @@ import (
 	"ticketrush/room"
 )
 
-// Result is the result of a run.
+// Result holds the violations and measurements of a run.
 type Result struct {
 	Config     Config
 	Violations int
 	Fails      []string // at most failsKept
-	Course     uint64   // a hash of the events; the same for the same configuration
+	Hash       uint64   // hash of the events; equal for equal configurations
 	Simulated  time.Duration
 
 	Admitted, GaveUp, SoldOut, Waiting int
 	MostInside, Looks                  int
 	Late, Codes, Tabs, Asked           int
 	Faults                             map[string]int
-	Arrivals                           int     // compared in their order
-	Inversions                         int     // beyond the stated bounds
+	Arrivals                           int     // number checked for inversions
+	Inversions                         int     // beyond the clocks' error bounds
 	BoundP50, BoundMax                 float64 // ms
 	Tau, TauSlow                       float64
 	Classes                            []Class
 	Match                              *Match  // nil without an adversary
-	OvertakenP50, OvertakenP99         float64 // how many seconds somebody behind was inside earlier
+	OvertakenP50, OvertakenP99         float64 // seconds by which a later rank was admitted first
 	OvertakenMax                       float64
 	RateWindows                        int
 	RateP50, RateError, RateOver       float64
@@ -33,15 +33,15 @@ type Result struct {
 	Site *SiteResult
 }
 
-// Class is the result of a class.
+// Class holds the measurements for one class of visitors.
 type Class struct {
 	Name     string
 	Admitted int
-	P50, P99 float64 // of the wait, in seconds
+	P50, P99 float64 // waiting time in seconds
 	Jain     float64
 }
 
-// The most passes over the rate in any ten seconds, as a share and in passes.
+// The tolerated excess over the admission rate in any ten seconds: a fraction plus a number of passes.
 const (
 	overMax    = 0.02
 	overPasses = 5
@@ -64,20 +64,21 @@ func Run(cfg Config) (*Result, error) {
 func (w *World) result() *Result {
 	c := &w.check
 	r := &Result{
-		Config: w.cfg, Simulated: time.Duration(w.now) * time.Millisecond, MostInside: c.most, Looks: c.looks, Late: c.late,
-		Tabs: c.tabs, Asked: c.asked, Faults: c.faults,
-		Tau: kendall(w.line(false)), TauSlow: kendall(w.line(true)),
+		Config: w.cfg, Simulated: time.Duration(w.now) * time.Millisecond, MostInside: c.peakInside, Looks: c.samples,
+		Late: c.late,
+		Tabs: c.tabs, Asked: c.ownerLookups, Faults: c.faults,
+		Tau: kendall(w.admittedFromQueue(false)), TauSlow: kendall(w.admittedFromQueue(true)),
 	}
 	for _, class := range []room.Class{room.ClassArrival, room.ClassSlow} {
-		n, of, p50, most := w.inversions(class)
+		n, of, p50, maximum := w.inversions(class)
 		r.Inversions += n
 		r.Arrivals += of
-		r.BoundMax = max(r.BoundMax, most)
+		r.BoundMax = max(r.BoundMax, maximum)
 		if class == room.ClassArrival {
 			r.BoundP50 = p50
 		}
 		if n > 0 {
-			c.fail("%d people have a higher rank than somebody who came later by more than both stated bounds", n)
+			c.fail("%d people rank behind a later arrival, beyond both clocks' error bounds", n)
 		}
 	}
 	for _, n := range c.codes {
@@ -111,12 +112,12 @@ func (w *World) result() *Result {
 	r.OvertakenP50, r.OvertakenP99, r.OvertakenMax = w.overtaken()
 	r.RateWindows, r.RateP50, r.RateError, r.RateOver = w.rateError()
 	if over := r.RateOver * w.cfg.Rate * rateWindow; over > overMax*w.cfg.Rate*rateWindow+overPasses {
-		c.fail("%.0f passes more than the rate in ten seconds", over)
+		c.fail("the rate was exceeded by %.0f passes in ten seconds", over)
 	}
-	if r.Match = w.match(); r.Match != nil && r.Match.Share < r.Match.Bound {
-		c.fail("%s: %d fans were let in, %.0f would be fair: %.3f, at least %.2f",
+	if r.Match = w.compareShares(); r.Match != nil && r.Match.Share < r.Match.Bound {
+		c.fail("%s: %d fans were admitted of a fair %.0f: share %.3f, want at least %.2f",
 			w.cfg.Against, r.Match.Fans, r.Match.Fair, r.Match.Share, r.Match.Bound)
 	}
-	r.Violations, r.Fails, r.Course = c.failed, c.fails, w.course.Sum64()
+	r.Violations, r.Fails, r.Hash = c.failed, c.fails, w.runHash.Sum64()
 	return r
 }

@@ -15,7 +15,7 @@ const (
 	quietAfter   = 120_000 // length of the second quiet phase
 )
 
-// Arrivals, as multiples of the room's rate.
+// Arrival rates, as multiples of the room's admission rate.
 const (
 	surgeLoad      = 3
 	cookielessLoad = 2
@@ -26,18 +26,18 @@ const (
 	siteStay = 2 * time.Minute
 )
 
-// SiteResult is the result of the scenario of a site.
+// SiteResult holds the measurements of the site scenario.
 type SiteResult struct {
 	Visits, Cookieless           int // visits by browsers; requests by clients without cookies
 	Direct, Provisional, Claimed int // admissions; Direct includes Provisional
-	Redirects                    int // of browsers, for proof of a cookie
-	ActiveRequests, Rejected     int // within stay
+	Redirects                    int // redirects that test a browser's cookie support
+	ActiveRequests, Rejected     int // requests within the maximum stay
 	Lost, Replaced, Streams      int // lost responses with a new pass; expired passes that were replaced; streams
 	Released, Lapsed             int // released passes; claims with a lapsed rank
-	MostProvisional              int // slots at once
-	MostMoves                    int // of the frontier over direct admissions, in one second
+	MostProvisional              int // peak number of provisional slots
+	MostMoves                    int // peak frontier moves per second from direct admissions
 
-	// The most first requests that reached the site in any ten seconds, as a share of the rate.
+	// The peak rate of first requests at the site over ten seconds, as a fraction of the room's rate.
 	PeakRate, PeakProvisionalRate float64
 
 	// Waiting pages that browsers got before the surge, until the queue had drained, and afterwards.
@@ -47,7 +47,7 @@ type SiteResult struct {
 	Recovery time.Duration // from then until the last waiting page
 }
 
-// site is the state of the scenario of an unmodified site.
+// site is the state of the site scenario.
 type site struct {
 	w       *World
 	check   siteChecks
@@ -67,8 +67,8 @@ func siteSettings(cfg Config) room.Settings {
 	return room.Settings{Rate: cfg.Rate, MaxActive: cfg.MaxActive, PassLife: sitePass, StayMax: siteStay}.WithDefaults()
 }
 
-// smallSites returns sites that take about two seconds each: one that is limited by its rate and one by its slots, with
-// faults and without.
+// smallSites returns four configurations that take about two seconds each: a rate-limited and a slot-limited site, each
+// with and without faults.
 func smallSites(seed uint64) (sites []Config) {
 	for _, calm := range []bool{true, false} {
 		sites = append(sites,
@@ -82,17 +82,17 @@ func (s *site) run() *Result {
 	w := s.w
 	w.start()
 	if !w.cfg.Calm {
-		w.siteFaults()
+		w.scheduleSiteFaults()
 	}
 	s.arrivals(trafficStart, s.browserLoad, s.startVisit)
 	s.arrivals(trafficStart, func() float64 { return cookielessLoad }, s.sendCookieless)
-	w.after(1000, s.look)
+	w.after(1000, s.runChecks)
 	w.runUntil(func() bool { return s.drained > 0 && w.now >= s.drained+quietAfter })
 	s.check.finish()
 	c := &w.check
 	return &Result{
-		Config: w.cfg, Violations: c.failed, Fails: c.fails, Course: w.course.Sum64(), Simulated: w.now.duration(),
-		Faults: c.faults, MostInside: c.most, Looks: c.looks, Site: &s.result,
+		Config: w.cfg, Violations: c.failed, Fails: c.fails, Hash: w.runHash.Sum64(), Simulated: w.now.duration(),
+		Faults: c.faults, MostInside: c.peakInside, Looks: c.samples, Site: &s.result,
 	}
 }
 
@@ -111,15 +111,15 @@ func (s *site) arrivals(at float64, load func() float64, arrive func()) {
 	}})
 }
 
-// look runs the periodic checks, and detects when the queue has drained.
-func (s *site) look() {
+// runChecks runs the periodic checks, and detects when the queue has drained.
+func (s *site) runChecks() {
 	w := s.w
 	s.check.slots()
 	w.check.resume()
 	if s.drained == 0 && w.now >= surgeEnd && w.owner.up && s.queueIsEmpty() {
 		s.drained, s.result.Drain = w.now, (w.now - surgeEnd).duration()
 	}
-	w.after(1000, s.look)
+	w.after(1000, s.runChecks)
 }
 
 // queueIsEmpty reports whether every place has been called, and the visitors who are still claiming need at most one

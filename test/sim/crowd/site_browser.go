@@ -12,7 +12,7 @@ const (
 	shareLost      = 0.03 // of responses with a new pass
 
 	meanVisit    = 12_000
-	meanPatience = 60_000 // of those who give up waiting
+	meanPatience = 60_000 // mean wait of the visitors who give up
 	// thinkMax is the longest pause of an active visitor: 0.6 of a pass. A request renews a pass only after a quarter of
 	// its TTL, and the pass that replaces a lost one may have only 7/8 of a TTL.
 	thinkMax             = 24_000
@@ -23,8 +23,8 @@ const (
 type passCookie struct {
 	room.Session
 	tid room.Tid
-	// first means that the pass comes straight from its admission, and no request has reached the site with it. A pass
-	// that a retry delivers arrives when the client chooses, which the room cannot pace.
+	// first is set until a newly admitted pass first reaches the site. It is cleared after a failed request, because the
+	// room cannot pace a client's retries.
 	first bool
 }
 
@@ -42,14 +42,14 @@ type browser struct {
 	cookieless bool
 	pass       *passCookie
 	place      *placeCookie
-	page       page   // that it is loading
-	active     bool   // the site has served it, and it has not paused or released its pass since
-	length     moment // of the visit
-	leaves     moment // 0 until the site has served it
+	page       page   // the page being loaded
+	active     bool   // was served and has not left since
+	length     moment // duration of the visit
+	leaves     moment // end of the visit; 0 until first served
 	givesUp    moment // when it stops waiting
 }
 
-// page is the kind of a request for the site.
+// page is the kind of page that a browser requests.
 type page uint8
 
 const (
@@ -77,8 +77,8 @@ func (s *site) startVisit() {
 	b.load()
 }
 
-// sendCookieless sends the request of a client that keeps no cookies. It ignores the response, and a redirect would end
-// at the edge without a change.
+// sendCookieless sends one request from a client without cookies. It ignores the response, because following a redirect
+// would change nothing.
 func (s *site) sendCookieless() {
 	b := &browser{s: s, edge: s.anyEdge(), cookieless: true}
 	if s.chance(shareStream) {
@@ -175,7 +175,7 @@ func (b *browser) leave() {
 	b.s.w.after(ms(sitePass), func() { b.s.idle = append(b.s.idle, b) })
 }
 
-// poll is one round of the waiting page.
+// poll makes one status request from the waiting page and schedules the next.
 func (b *browser) poll() {
 	w := b.s.w
 	if w.now > b.givesUp {

@@ -8,12 +8,13 @@ import (
 	"ticketrush/room"
 )
 
-// The guarantees that the checks assume, in milliseconds. They are not imported, so that a change is noticed.
+// The limits that the checks enforce, with times in milliseconds. They are copied rather than imported, so that a
+// change to the product fails the checks.
 const (
 	releaseLinger = 10_000
-	clockError    = 500    // of an edge that accepts passes
-	recoveryMax   = 15_000 // after the queue has drained, browsers may meet it for this long
-	movesMax      = 4      // of the frontier in a second
+	clockError    = 500    // maximum for an edge that accepts passes
+	recoveryMax   = 15_000 // browsers may still be queued this long after the queue has drained
+	movesMax      = 4      // frontier moves per second
 )
 
 // siteChecks observes requests, the edges' verdicts on passes, and the stored journal. It checks that:
@@ -27,18 +28,18 @@ const (
 type siteChecks struct {
 	s           *site
 	visitors    map[room.Tid]*visitor
-	live        []*visitor // with a slot, or a pass that may be valid
+	live        []*visitor // visitors with a slot or a possibly valid pass
 	directRanks map[uint64]bool
-	frontier    uint64   // in the journal
+	frontier    uint64   // as last stored
 	lastKnown   uint64   // the highest rank of a place that the current owner knows
-	moves       []int64  // of the frontier over direct ranks within the last second
+	moves       []int64  // times of frontier moves over direct ranks in the last second
 	reached     []moment // first requests at the site
-	provisional []moment // those of them with a provisional pass
+	provisional []moment // the subset with a provisional pass
 }
 
-// visitor is what the checks know about one visitor ID.
+// visitor is the checks' record of one visitor ID.
 type visitor struct {
-	session    room.Session // the last one in the journal, with the current rank
+	session    room.Session // the last stored session, with the current rank
 	passes     []*passCookie
 	live       bool
 	directAt   int64  // Session.Admitted of the last direct admission
@@ -81,7 +82,7 @@ func (c *siteChecks) reported(p *room.Report, a *room.Answer) {
 	}
 }
 
-// admittedDirectly records a direct admission. granted checks it, when the journal shows the frontier of that moment.
+// admittedDirectly records a direct admission. granted checks it later, against the frontier stored with it.
 func (c *siteChecks) admittedDirectly(e room.Entry, s room.Session) {
 	v := c.visitor(e.Tid)
 	v.directAt, v.ahead = s.Admitted, c.lastKnown
@@ -99,7 +100,7 @@ func (c *siteChecks) claiming(claim room.Claim) {
 	}
 }
 
-// stored follows the journal.
+// stored updates the checks from the records of a stored batch.
 func (c *siteChecks) stored(b *room.Batch) {
 	for i := range b.Records {
 		switch r := &b.Records[i]; {
@@ -129,10 +130,10 @@ func (c *siteChecks) moved(at int64, frontier uint64) {
 	}
 }
 
-// granted checks the order of an admission.
+// granted checks that an admission did not overtake a waiting visitor.
 func (c *siteChecks) granted(v *visitor) {
 	s, result := &v.session, &c.s.result
-	c.s.w.note('g', s.Rank)
+	c.s.w.hashEvent('g', s.Rank)
 	if s.Provisional {
 		result.Provisional++
 	}
@@ -150,7 +151,7 @@ func (c *siteChecks) granted(v *visitor) {
 	v.lapsedFrom = 0
 }
 
-// slots checks the visitors whom any edge accepts against the slots.
+// slots checks that every visitor accepted by an edge has a slot, and that the slot limits hold.
 func (c *siteChecks) slots() {
 	w, now := c.s.w, c.now()
 	accepted, provisional := 0, 0
@@ -168,8 +169,8 @@ func (c *siteChecks) slots() {
 		v.live = hasSlot || len(v.passes) > 0
 		return !v.live
 	})
-	w.check.looks++
-	w.check.most = max(w.check.most, accepted)
+	w.check.samples++
+	w.check.peakInside = max(w.check.peakInside, accepted)
 	c.s.result.MostProvisional = max(c.s.result.MostProvisional, provisional)
 	if accepted > w.cfg.MaxActive {
 		c.fail("edges accept %d visitors, max_active is %d", accepted, w.cfg.MaxActive)
@@ -192,7 +193,7 @@ func (c *siteChecks) releasing(tid room.Tid) moment {
 	return v.releasedAt
 }
 
-// released presents a pass to every edge just before and just after its last ten seconds end.
+// released checks every edge's verdict on a released pass, just before and just after releaseLinger has elapsed.
 func (c *siteChecks) released(p *passCookie, at moment) {
 	w, storedBy := c.s.w, c.s.w.now
 	c.s.result.Released++
@@ -245,7 +246,7 @@ func (c *siteChecks) reachedSite(p *passCookie) {
 	}
 }
 
-// queued checks the time at which a browser gets the waiting page.
+// queued counts a waiting page under the current phase of the run.
 func (c *siteChecks) queued() {
 	s, now := c.s, c.s.w.now
 	switch {
@@ -268,13 +269,13 @@ func (c *siteChecks) finish() {
 		return
 	}
 	if result.QueuedBefore > 0 {
-		c.fail("%d browsers met the queue before the surge", result.QueuedBefore)
+		c.fail("%d browsers were queued before the surge", result.QueuedBefore)
 	}
 	if c.s.drained == 0 {
 		c.fail("the queue did not drain")
 	}
 	if result.Recovery > recoveryMax*time.Millisecond {
-		c.fail("a browser met the queue %v after it had drained", result.Recovery)
+		c.fail("a browser was queued %v after the queue had drained", result.Recovery)
 	}
 }
 

@@ -10,7 +10,7 @@ import (
 // Timings of caddymodule/line, in milliseconds.
 const (
 	syncGather  = 100  // shortest pause between two syncs
-	syncFailed  = 1500 // age of the last sync at which the simulator takes the next one to have failed
+	syncFailed  = 1500 // the edge counts as disconnected once its last sync is this old
 	cookiePause = 50
 )
 
@@ -19,13 +19,13 @@ var (
 	errUnchanged   = errors.New("nothing to store")
 )
 
-// keeper models line.Keeper: the calls of one edge process to the owner. It omits the sharing of refreshes, because a
-// simulated browser sends one request at a time.
+// keeper models line.Keeper, an edge's client for the owner. It does not coalesce refreshes, because a simulated
+// browser sends one request at a time.
 type keeper struct {
 	edge        *edge
 	cookieUntil moment
 	lastSync    int    // number of the last sync that got a response
-	lastSyncAt  moment // when it did
+	lastSyncAt  moment // time of that response
 	nudged      bool
 	waiters     []syncWaiter
 }
@@ -57,7 +57,7 @@ func (k *keeper) nudge() {
 }
 
 func (k *keeper) syncIfNudged() {
-	if k.nudged && k.running() && k.lastSync == k.edge.asked && k.edge.w.now >= k.lastSyncAt+syncGather {
+	if k.nudged && k.running() && k.lastSync == k.edge.syncs && k.edge.w.now >= k.lastSyncAt+syncGather {
 		k.nudged = false
 		k.edge.sync()
 	}
@@ -66,7 +66,7 @@ func (k *keeper) syncIfNudged() {
 // synced resumes the requests that waited for this sync.
 func (k *keeper) synced() {
 	w := k.edge.w
-	k.lastSync, k.lastSyncAt = k.edge.asked, w.now
+	k.lastSync, k.lastSyncAt = k.edge.syncs, w.now
 	for len(k.waiters) > 0 && k.waiters[0].after < k.lastSync {
 		w.after(0, k.waiters[0].then)
 		k.waiters = k.waiters[1:]
@@ -74,7 +74,7 @@ func (k *keeper) synced() {
 	w.after(syncGather, k.syncIfNudged)
 }
 
-// call runs do at the owner, and then passes its error to then, once the change is stored.
+// call runs do at the owner, and passes its error to then once the change is stored.
 func (k *keeper) call(do func(*room.Room, time.Time) error, then func(error)) {
 	w := k.edge.w
 	if !k.connected() {
@@ -129,8 +129,8 @@ func (k *keeper) idle(then func(bool)) {
 		return
 	}
 	resume := once(func() { then(idle()) })
-	k.waiters = append(k.waiters, syncWaiter{e.asked, resume})
-	e.w.after(patience, resume)
+	k.waiters = append(k.waiters, syncWaiter{e.syncs, resume})
+	e.w.after(ownerTimeout, resume)
 	k.nudge()
 }
 

@@ -13,7 +13,7 @@ const (
 	siteClaimWait = 1500 * time.Millisecond
 )
 
-// status is what a client learns from a response.
+// status is the kind of response that a client receives.
 type status uint8
 
 const (

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// make mutants proves that these runs notice a broken room.
+// TestSiteKeepsGuarantees runs the small sites. `make mutants` verifies that these runs detect a broken room.
 func TestSiteKeepsGuarantees(t *testing.T) {
 	t.Parallel()
 	for _, cfg := range smallSites(1) {
@@ -40,8 +40,8 @@ func TestSiteKeepsGuarantees(t *testing.T) {
 
 func TestSiteIsReproducible(t *testing.T) {
 	t.Parallel()
-	course := func(seed uint64) uint64 { return run(t, Config{Seed: seed, Site: true, Edges: 2, Rate: 5}).Course }
+	course := func(seed uint64) uint64 { return run(t, Config{Seed: seed, Site: true, Edges: 2, Rate: 5}).Hash }
 	if a, b, other := course(1), course(1), course(2); a != b || a == other {
-		t.Errorf("courses %x, %x and %x", a, b, other)
+		t.Errorf("hashes %x and %x for one seed, %x for another", a, b, other)
 	}
 }

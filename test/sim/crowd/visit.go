@@ -9,17 +9,17 @@ import (
 )
 
 const (
-	claimWait = 2 * time.Second // how long a claim waits at the owner
-	patience  = 3000            // an edge's timeout for the owner's answer
+	claimWait    = 2 * time.Second // how long a claim waits at the owner
+	ownerTimeout = 3000            // an edge's timeout for calls to the owner, in ms
 )
 
-// poll checks the person's place, as the page does, at about the interval that the room wants.
+// poll checks the person's queue status as the waiting page does, at the room's suggested interval with jitter.
 func (w *World) poll(p *person) {
 	e := w.edges[p.edge]
 	switch {
 	case p.state != waiting:
 		return
-	case w.now > p.until:
+	case w.now > p.givesUp:
 		w.settle(p, gaveUp)
 		return
 	case !e.up:
@@ -29,7 +29,7 @@ func (w *World) poll(p *person) {
 	}
 	now := e.clock()
 	if p.rank == 0 {
-		p.rank = e.drawn(p)
+		p.rank = e.drawRank(p)
 	}
 	view := e.room.Look(now, p.rank)
 	switch view.Standing {
@@ -43,11 +43,11 @@ func (w *World) poll(p *person) {
 	}
 }
 
-// claim claims a pass from the owner.
+// claim requests a pass from the owner.
 func (w *World) claim(p *person) {
 	p.state = claiming
 	c := room.Claim{Tid: p.tid(), Rank: p.rank}
-	w.ask(p, func(answer func(func())) {
+	w.callOwner(p, func(answer func(func())) {
 		c.Until = w.now.time().Add(claimWait)
 		w.owner.claim(c, func(s room.Session, ok bool, err error) {
 			answer(func() { w.claimed(p, s, ok, err) })
@@ -55,8 +55,8 @@ func (w *World) claim(p *person) {
 	})
 }
 
-// ask sends a request through a person's edge to the owner, and returns the answer. The person retries lost ones.
-func (w *World) ask(p *person, request func(answer func(func()))) {
+// callOwner sends a request to the owner through the person's edge. After a timeout the person resumes polling.
+func (w *World) callOwner(p *person, request func(answer func(func()))) {
 	w.send(w.edges[p.edge], request, func() {
 		if p.state == claiming {
 			p.state = waiting
@@ -70,7 +70,7 @@ func (w *World) send(e *edge, request func(answer func(func())), timeout func())
 	answered := false
 	reach := func(do func()) {
 		if !e.cut {
-			w.after(w.hop(), do)
+			w.after(w.networkDelay(), do)
 		}
 	}
 	reach(func() {
@@ -86,7 +86,7 @@ func (w *World) send(e *edge, request func(answer func(func())), timeout func())
 			})
 		})
 	})
-	w.after(patience, func() {
+	w.after(ownerTimeout, func() {
 		if !answered {
 			answered = true
 			timeout()
@@ -102,8 +102,8 @@ func (w *World) claimed(p *person, s room.Session, ok bool, err error) {
 		return
 	case errors.As(err, &moved):
 		p.rank = moved.Rank
-		p.lobby, p.joined, p.bound = false, -1, 0 // no arrival to compare
-		if !p.foe {
+		p.lobby, p.joined, p.bound = false, -1, 0 // exclude from the arrival order checks
+		if !p.hostile {
 			w.check.late++
 		}
 	}
@@ -111,19 +111,19 @@ func (w *World) claimed(p *person, s room.Session, ok bool, err error) {
 	w.later(p, p.between(800, 1200), (*World).poll) // Retry-After: 1
 }
 
-// enter lets a person in for a while.
+// enter admits a person and schedules the rest of the visit.
 func (w *World) enter(p *person, s room.Session) {
 	p.state, p.pass = inside, s
 	if w.check.admitted(p, s) {
 		p.granted = moment(s.Admitted - epoch.UnixMilli())
-		w.note('g', s.Rank)
-		w.check.granted[p.foe] = append(w.check.granted[p.foe], p.granted)
+		w.hashEvent('g', s.Rank)
+		w.check.granted[p.hostile] = append(w.check.granted[p.hostile], p.granted)
 	}
 	switch {
-	case p.foe && w.cfg.Against == Campers:
+	case p.hostile && w.cfg.Against == Campers:
 		w.camp(p)
 		return
-	case p.foe:
+	case p.hostile:
 		w.leave(p)
 		return
 	}
@@ -144,11 +144,11 @@ func (w *World) stay(p *person, rest moment) {
 }
 
 func (w *World) renew(p *person) {
-	w.ask(p, func(answer func(func())) {
+	w.callOwner(p, func(answer func(func())) {
 		var s room.Session
 		w.owner.call(func(r *room.Room) (err error) {
 			s, err = r.Renew(w.now.time(), p.tid(), room.Renewal{Renewal: p.pass.Renewal})
-			w.check.refused(p, err)
+			w.check.checkRenewError(p, err)
 			return err
 		}, func(err error) {
 			answer(func() {
@@ -161,7 +161,7 @@ func (w *World) renew(p *person) {
 	})
 }
 
-// leave ends a person's visit. Most people tell the room.
+// leave ends a person's visit. Most people also release their slot.
 func (w *World) leave(p *person) {
 	if p.state != inside {
 		return
@@ -171,14 +171,14 @@ func (w *World) leave(p *person) {
 	if p.vanish {
 		return
 	}
-	w.ask(p, func(answer func(func())) {
+	w.callOwner(p, func(answer func(func())) {
 		w.owner.call(func(r *room.Room) error { return r.Leave(w.now.time(), p.tid()) }, func(error) { answer(func() {}) })
 	})
 }
 
 // redeem requests a place for an access code.
 func (w *World) redeem(p *person) {
-	w.ask(p, func(answer func(func())) {
+	w.callOwner(p, func(answer func(func())) {
 		var rank uint64
 		w.owner.call(func(r *room.Room) (err error) {
 			rank, err = r.Redeem(w.now.time(), p.tid(), p.code, codeUses)

@@ -23,42 +23,42 @@ func (m moment) duration() time.Duration { return time.Duration(m) * time.Millis
 
 func ms(d time.Duration) moment { return moment(d / time.Millisecond) }
 
-// event is something that happens to a person, or another event.
+// event is a scheduled call: any if it is set, otherwise do for the given person.
 type event struct {
-	who int32
-	do  func(*World, *person)
-	any func()
+	person int32
+	do     func(*World, *person)
+	any    func()
 }
 
 // World is the state of a run.
 type World struct {
-	cfg    Config
-	set    room.Settings
-	rng    *rand.Rand
-	dice   *rand.Rand // the adversary's own random numbers
-	now    moment
-	slots  [][]event // by moment
-	owner  *owner
-	edges  []*edge
-	people []person
-	left   int // tickets
-	codes  uint32
-	key    ed25519.PrivateKey
-	check  checks
-	course hash.Hash64 // hash of the events
-	site   *site       // nil in a sale
+	cfg          Config
+	set          room.Settings
+	rng          *rand.Rand
+	adversaryRNG *rand.Rand // separate, so that bots do not change the fans' random numbers
+	now          moment
+	slots        [][]event // scheduled events by moment
+	owner        *owner
+	edges        []*edge
+	people       []person
+	ticketsLeft  int
+	codes        uint32
+	key          ed25519.PrivateKey
+	check        checks
+	runHash      hash.Hash64 // hash of the events
+	site         *site       // nil in a sale
 }
 
 const roomName = "sale"
 
-// longest is the maximum length of a run after the opening.
-const longest = 40 * time.Minute
+// maxDuration limits the simulated time after the opening.
+const maxDuration = 40 * time.Minute
 
 func newWorld(cfg Config) *World {
 	w := &World{
-		cfg: cfg, rng: rand.New(rand.NewPCG(cfg.Seed, 7)), dice: rand.New(rand.NewPCG(cfg.Seed, 11)),
-		slots: make([][]event, ms(cfg.Lobby+longest)), left: cfg.Tickets,
-		key: ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize)), course: fnv.New64a(),
+		cfg: cfg, rng: rand.New(rand.NewPCG(cfg.Seed, 7)), adversaryRNG: rand.New(rand.NewPCG(cfg.Seed, 11)),
+		slots: make([][]event, ms(cfg.Lobby+maxDuration)), ticketsLeft: cfg.Tickets,
+		key: ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize)), runHash: fnv.New64a(),
 	}
 	w.set = room.Settings{
 		Rate: cfg.Rate, MaxActive: cfg.MaxActive, PassLife: passLife, OpensAt: w.opening().time(), Lobby: cfg.Lobby,
@@ -90,7 +90,7 @@ func (w *World) at(m moment, e event) {
 func (w *World) after(d moment, do func()) { w.at(w.now+d, event{any: do}) }
 
 func (w *World) later(p *person, d moment, do func(*World, *person)) {
-	w.at(w.now+d, event{who: p.id, do: do})
+	w.at(w.now+d, event{person: p.id, do: do})
 }
 
 // between returns a random delay.
@@ -98,32 +98,32 @@ func (w *World) between(low, high moment) moment {
 	return low + moment(w.rng.Int64N(int64(high-low)+1))
 }
 
-// hop returns how long a message takes between an edge and the owner.
-func (w *World) hop() moment {
+// networkDelay returns a random latency between an edge and the owner.
+func (w *World) networkDelay() moment {
 	if w.rng.IntN(200) == 0 {
 		return w.between(40, 250) // retransmitted
 	}
 	return w.between(1, 20)
 }
 
-// note adds an event to the hash of the run.
-func (w *World) note(what byte, n uint64) {
+// hashEvent adds an event to the run's hash.
+func (w *World) hashEvent(what byte, n uint64) {
 	var b [17]byte
 	b[0] = what
 	binary.LittleEndian.PutUint64(b[1:], uint64(w.now))
 	binary.LittleEndian.PutUint64(b[9:], n)
-	w.course.Write(b[:])
+	w.runHash.Write(b[:])
 }
 
-// run simulates until nobody waits or is inside, or the time is over.
+// run simulates the sale until every fan has reached a final state or time runs out.
 func (w *World) run() {
-	w.crowd()
+	w.createPeople()
 	w.start()
 	if !w.cfg.Calm {
-		w.faults()
+		w.scheduleFaults()
 	}
-	if w.cfg.Against != nobody { // the checks are most of the work
-		w.after(1000, w.look)
+	if w.cfg.Against != baseline { // skip the expensive checks in the baseline run
+		w.after(1000, w.runChecks)
 	}
 	w.runUntil(func() bool { return w.check.unsettled == 0 && w.now > w.opening() })
 }
@@ -144,7 +144,7 @@ func (w *World) runUntil(done func() bool) {
 			case e.any != nil:
 				e.any()
 			default:
-				e.do(w, &w.people[e.who])
+				e.do(w, &w.people[e.person])
 			}
 		}
 		w.slots[w.now] = nil
@@ -154,8 +154,8 @@ func (w *World) runUntil(done func() bool) {
 	}
 }
 
-// look runs the periodic checks once a second.
-func (w *World) look() {
-	w.check.inside()
-	w.after(1000, w.look)
+// runChecks runs the periodic checks once a second.
+func (w *World) runChecks() {
+	w.check.checkMaxActive()
+	w.after(1000, w.runChecks)
 }

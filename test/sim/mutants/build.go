@@ -11,7 +11,7 @@ import (
 	"strings"
 )
 
-// Change puts another text into a file, which has the old one exactly once. File is from the module's root.
+// Change replaces Old, which must occur exactly once, with New in File. File is relative to the module root.
 type Change struct{ File, Old, New string }
 
 func (c Change) apply() (string, error) {
@@ -20,14 +20,14 @@ func (c Change) apply() (string, error) {
 		return "", err
 	}
 	if n := strings.Count(string(text), c.Old); n != 1 {
-		return "", fmt.Errorf("%q occurs %d times in %s: the code has changed, what changes it has to follow", c.Old, n,
+		return "", fmt.Errorf("%q occurs %d times in %s, want once: update the change to match the code", c.Old, n,
 			c.File)
 	}
 	return strings.Replace(string(text), c.Old, c.New, 1), nil
 }
 
-// Build makes a program of a package with changes, each in a file of its own. The files stay as they are. The current
-// folder is the module's root.
+// Build compiles pkg to the executable program with the changes applied as an overlay, leaving the source files
+// untouched. Each change must be in a different file. The working directory must be the module root.
 func Build(program, pkg string, changes ...Change) (err error) {
 	dir, err := os.MkdirTemp("", "ticketrush-mutants-")
 	if err != nil {
@@ -60,7 +60,7 @@ func Build(program, pkg string, changes ...Change) (err error) {
 	build := exec.CommandContext(context.Background(), "go", "build", "-overlay", list, "-o", program, pkg)
 	out, err := build.CombinedOutput()
 	if err != nil {
-		return fmt.Errorf("%s with changes does not build: %w\n%s", pkg, err, out)
+		return fmt.Errorf("building %s with changes: %w\n%s", pkg, err, out)
 	}
 	return nil
 }

@@ -1,6 +1,6 @@
-// Package mutants breaks the product's own code on purpose, one thing at a time, and has the simulator find it.
+// Package mutants runs mutation tests: it injects one bug at a time into the product's code and checks that a simulator
+// detects it.
 //
-// The code itself knows nothing of it: a mutant is a text of a file and what stands there instead, and the simulator is
-// built with `go build -overlay`. When the text is not there any more, because the code has changed, the run fails: the
-// mutant has to follow the code.
+// A mutant is a text replacement in one file, applied with `go build -overlay`, so the product contains no test hooks.
+// The run fails if the original text no longer occurs; update the mutant when you change that code.
 package mutants

@@ -6,14 +6,14 @@ import (
 	"testing"
 )
 
-// TestMutantsFollowTheCode: each mutant's text is still in the code, once, and what comes out is Go. `make mutants`
-// builds and runs them.
+// TestMutantsFollowTheCode checks that each mutant's original text occurs exactly once and that the mutated file
+// parses. `make mutants` builds and runs the mutants.
 func TestMutantsFollowTheCode(t *testing.T) {
 	t.Chdir("../../..")
 	names := map[string]bool{}
 	for _, m := range table {
 		if names[m.name] {
-			t.Errorf("there are two mutants %s", m.name)
+			t.Errorf("duplicate mutant name %s", m.name)
 		}
 		names[m.name] = true
 		text, err := m.change().apply()
@@ -22,7 +22,7 @@ func TestMutantsFollowTheCode(t *testing.T) {
 			continue
 		}
 		if _, err := parser.ParseFile(token.NewFileSet(), m.file, text, 0); err != nil {
-			t.Errorf("mutant %s is not Go: %v", m.name, err)
+			t.Errorf("mutant %s does not parse: %v", m.name, err)
 		}
 	}
 }

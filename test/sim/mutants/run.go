@@ -13,15 +13,15 @@ import (
 	"strings"
 )
 
-// Run builds the simulator with each mutant, in the current folder's module, and runs up to n seeds. It notes the name,
-// how many seeds it took, and what was violated: nothing when the mutant survived. A mutant whose text is gone, or that
-// does not build, is an error.
-func Run(n int, note func(name string, seeds int, why string)) error {
+// Run builds the simulator with each mutant and runs up to n seeds. It calls report with the mutant's name, the number
+// of seeds run and the violation, which is empty if the mutant survived. It returns an error if a mutant no longer
+// applies or compiles. The working directory must be the module root.
+func Run(n int, report func(name string, seeds int, why string)) error {
 	dir, err := os.MkdirTemp("", "ticketrush-mutants-")
 	if err != nil {
 		return err
 	}
-	defer func() { _ = os.RemoveAll(dir) }() // it is in the folder for such things
+	defer func() { _ = os.RemoveAll(dir) }() // best effort
 	var problems []error
 	for _, m := range table {
 		seeds, why, err := m.run(dir, n)
@@ -29,17 +29,17 @@ func Run(n int, note func(name string, seeds int, why string)) error {
 			problems = append(problems, fmt.Errorf("mutant %s: %w", m.name, err))
 			continue
 		}
-		note(m.name, seeds, why)
+		report(m.name, seeds, why)
 	}
 	return errors.Join(problems...)
 }
 
-// change is what the mutant does to the code.
+// change returns the mutant's source edit.
 func (m *mutant) change() Change { return Change{File: m.file, Old: m.old, New: m.new} }
 
 var verdict = regexp.MustCompile(`(?m)^(\d+) seeds: (.*)$`)
 
-// salesMax bounds the seeds of a simulated sale: one takes as long as a thousand of the cluster's.
+// salesMax limits the seeds of the waiting room simulator, each of which takes as long as a thousand cluster seeds.
 const salesMax = 3
 
 func (m *mutant) run(dir string, n int) (seeds int, why string, err error) {
@@ -56,9 +56,9 @@ func (m *mutant) run(dir string, n int) (seeds int, why string, err error) {
 		return seeds, string(found[2]), err
 	}
 	if err == nil {
-		return 0, "", fmt.Errorf("the simulator gave no verdict: %s", out)
+		return 0, "", fmt.Errorf("the simulator printed no verdict: %s", out)
 	}
-	// A panic is as good as a violation.
+	// A panic also counts as detection.
 	line, _, _ := strings.Cut(string(out), "\n")
 	return 0, line, nil
 }

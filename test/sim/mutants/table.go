@@ -1,18 +1,18 @@
 package mutants
 
-// mutant is one change of one file. Old must occur in it exactly once.
+// mutant is a text replacement in one file. old must occur exactly once.
 type mutant struct {
 	name string
-	file string // from the root
+	file string // relative to the module root
 	old  string
 	new  string
-	sim  string // the simulator that has to notice; default: ./test/sim/cmd
+	sim  string // the simulator that must detect it; default ./test/sim/cmd
 }
 
 // table lists the mutants of product code: owner, stock, order/steps, placement, witness and room.
 var table = []mutant{
 	{
-		name: "show-rate-stops", file: "room/owner_frontier.go", // places that nobody comes back for slow the line down
+		name: "show-rate-stops", file: "room/owner_frontier.go", // abandoned places slow the queue down
 		old: "	showMin       = 0.0005", new: "	showMin       = 0.05", sim: "./test/sim/crowd/cmd",
 	},
 	{
@@ -69,7 +69,7 @@ var table = []mutant{
 		old: "ReleaseLinger = 10 *", new: "ReleaseLinger = 11 *",
 	},
 	{
-		name: "unknown-is-failed", file: "stockd/owner/settle.go", // a commit whose answer is lost counts as not made
+		name: "unknown-is-failed", file: "stockd/owner/settle.go", // a commit with a lost response counts as failed
 		old: "	l.unknown = true\n	l.resendAt = c.now.Mono + min(",
 		new: `	f := l.inFlight
 	l.inFlight = nil
@@ -84,18 +84,18 @@ var table = []mutant{
 	l.resendAt = c.now.Mono + min(`,
 	},
 	{
-		name: "memory-ack", file: "stockd/owner/request.go", // yes is said before the commit
+		name: "memory-ack", file: "stockd/owner/request.go", // success is reported before the commit
 		old: "	c.enqueueOp(&operation{request: r, op: effect.Op, tenure: t, segment: s})",
 		new: `	c.enqueueOp(&operation{request: r, op: effect.Op, tenure: t, segment: s})
 	c.answer(r, stock.Answer{Code: stock.CodeOK, Seq: t.seq + 1})`,
 	},
 	{
-		name: "deadline-at-reply", file: "stockd/owner/session.go", // a lease counts from when its renewal was heard of
+		name: "deadline-at-reply", file: "stockd/owner/session.go", // a lease starts when the renewal's response arrives
 		old: "	s.deadline = max(s.deadline, c.leaseDeadline(in.Sent))",
 		new: "	s.deadline = max(s.deadline, c.leaseDeadline(c.now.Mono))",
 	},
 	{
-		name: "final-from-memory", file: "stockd/stock/apply.go", // a final no is said without a commit
+		name: "final-from-memory", file: "stockd/stock/apply.go", // a final rejection is returned without a commit
 		old: "	op := s.newOp(cmd, KindNote)",
 		new: "	if code != CodeReplay && code != CodeSoldOut {\n		return reject(code)\n	}\n	op := s.newOp(cmd, KindNote)",
 	},
@@ -105,17 +105,17 @@ var table = []mutant{
 		new: "",
 	},
 	{
-		name: "seq-used-twice", file: "stockd/owner/tenure.go", // a new tenure begins one number too early
+		name: "seq-used-twice", file: "stockd/owner/tenure.go", // a new owner reuses the last sequence number
 		old: "epoch: claim.Epoch, seq: claim.Seq, since: now,",
 		new: "epoch: claim.Epoch, seq: max(claim.Seq-1, 0), since: now,",
 	},
 	{
-		name: "fenced-keeps-serving", file: "stockd/owner/settle.go", // who is fenced goes on with the memory it has
+		name: "fenced-keeps-serving", file: "stockd/owner/settle.go", // a fenced owner keeps serving from memory
 		old: "		c.drop(t.part, c.now.Mono)\n	}\n	c.requeueOps(ops)",
 		new: "		t.seq += 0\n	}\n	c.requeueOps(ops)",
 	},
 	{
-		name: "undo-keeps-seats", file: "stockd/stock/settle.go", // a hold that the ledger refused keeps its seats
+		name: "undo-keeps-seats", file: "stockd/stock/settle.go", // a hold that the ledger rejected keeps its seats
 		old: "	s.held -= int32(len(h.seats))\n	s.returnToPool(h.seats, Held)\n	s.dropHold(slot)\n	return answer",
 		new: "	s.dropHold(slot)\n	return answer",
 	},
@@ -125,34 +125,34 @@ var table = []mutant{
 		new: "	if outcome == OutcomeApplied && op.Kind == KindGrantIn {",
 	},
 	{
-		name: "given-and-kept", file: "stockd/stock/transfer.go", // what is given away is sold here as well
+		name: "given-and-kept", file: "stockd/stock/transfer.go", // transferred capacity stays on sale at the source
 		old: "		s.capacity -= n\n",
 		new: "",
 	},
 	{
-		name: "pin-of-any-attempt", file: "stockd/stock/apply.go", // memory sells and unpins whatever attempt has pinned
+		name: "pin-of-any-attempt", file: "stockd/stock/apply.go", // sell and unpin ignore the pin's attempt
 		old: "cmd.Kind != KindPin && cmd.Attempt != h.attempt:",
 		new: "cmd.Kind != KindPin && cmd.Attempt > h.attempt:",
 	},
 	{
-		name: "leg-kept-without-its-hold", file: "stockd/owner/housekeep.go", // nobody asks what became of a leg's hold
+		name: "leg-kept-without-its-hold", file: "stockd/owner/housekeep.go", // the state of a leg's hold is never polled
 		old: "		c.emit(FollowLegs{Legs: legs})\n",
 		new: "",
 	},
 	{
-		name: "wide-memory-ack", file: "stockd/owner/wide.go", // all legs are in, and yes is said before the row has it
+		name: "wide-memory-ack", file: "stockd/owner/wide.go", // success is reported before the hold commits
 		old: "	if w.at == len(w.Legs) {\n		w.state = wideCommits\n	}",
 		new: "	if w.at == len(w.Legs) {\n		w.view.Deadline = 1 << 60\n		w.answer.Code, w.answer.Hold, w.state = " +
 			"stock.CodeOK, &w.view, wideOver\n	}",
 	},
 	{
-		name: "wide-unknown-is-held", file: "stockd/owner/wide.go", // a commit whose answer is lost counts as made
+		name: "wide-unknown-is-held", file: "stockd/owner/wide.go", // a commit with a lost response counts as successful
 		old: "		w.problem, w.state = ProblemLedgerAway, wideDrops\n	case outcome == stock.OutcomeApplied:",
 		new: "		w.answer.Code, w.answer.Hold, w.state = stock.CodeOK, &w.view, wideOver\n	case outcome == " +
 			"stock.OutcomeApplied:",
 	},
 	{
-		// a leg that was loaded does not know which of its seats a document stands for
+		// a loaded leg loses the assignment of documents to seats
 		name: "leg-forgets-its-documents", file: "stockd/stock/load.go",
 		old: "	s.generation = max(s.generation, row.Generation)\n	return nil",
 		new: `	if row.Leg {
@@ -167,25 +167,25 @@ var table = []mutant{
 	return nil`,
 	},
 	{
-		// seats of a leg that come back give back documents of other seats as well
+		// refunding seats of a leg also releases the documents of other seats
 		name: "documents-of-another-leg", file: "stockd/stock/quota.go",
 		old: "		if !isDocument(q) || slices.ContainsFunc(seats,",
 		new: "		if !isDocument(q) || h.leg || slices.ContainsFunc(seats,",
 	},
 	{
-		// of an order of which a part is refunded all seats are asked back
+		// a partial refund releases all of the order's seats
 		name: "part-comes-back-whole", file: "stockd/stock/apply.go",
 		old: "	if len(cmd.Ask.Seats) == 0 {\n		return Effect{Op: s.startTransition(cmd, h, Available)}\n	}",
 		new: "	if len(cmd.Ask.Seats) >= 0 {\n		return Effect{Op: s.startTransition(cmd, h, Available)}\n	}",
 	},
 	{
-		// seats that come back give back the documents of the others as well
+		// refunding seats also releases the documents of other seats
 		name: "part-gives-all-documents-back", file: "stockd/stock/apply.go",
 		old: "op.Order, op.Attempt, op.Quotas = h.order, h.attempt, s.quotasFor(h, seats)",
 		new: "op.Order, op.Attempt, op.Quotas = h.order, h.attempt, s.quotasFor(h, h.seats)",
 	},
 	{
-		name: "grant-is-taken-by-its-giver", file: "stockd/owner/area.go", // capacity that is on its way never arrives
+		name: "grant-is-taken-by-its-giver", file: "stockd/owner/area.go", // transferred capacity never arrives
 		old: "Kind: stock.KindGrantIn, Event: g.Event, Segment: g.To,",
 		new: "Kind: stock.KindGrantIn, Event: g.Event, Segment: g.From,",
 	},
@@ -270,7 +270,7 @@ var table = []mutant{
 		old: " || m.Generation < l.Generation", new: "",
 	},
 	{
-		name: "old-flush-marks-kept", file: "internal/witness/tracker.go", // they move into the new generation
+		name: "old-flush-marks-kept", file: "internal/witness/tracker.go", // marks survive into the new generation
 		old: "		clear(t.own.Flushes)\n", new: "",
 	},
 	{
@@ -282,7 +282,7 @@ var table = []mutant{
 		old: "case m.Version > t.unverified[i].Version:", new: "case false:",
 	},
 	{
-		name: "unchecked-marks-dropped", file: "internal/witness/tracker.go", // those that arrived during the check
+		name: "unchecked-marks-dropped", file: "internal/witness/tracker.go", // marks that arrive during a check are lost
 		old: "c.Run == u.Run && c.Version >= u.Version", new: "true",
 	},
 	{
@@ -294,7 +294,7 @@ var table = []mutant{
 		old: "timelineChanged && asynchronous {", new: "timelineChanged {",
 	},
 	{
-		name: "restarted-witness-counts", file: "internal/witness/barrier.go", // a new run responds for the one that ended
+		name: "restarted-witness-counts", file: "internal/witness/barrier.go", // a restarted node counts as its previous run
 		old: "			b.ended = append(b.ended, w)\n", new: "",
 	},
 	{

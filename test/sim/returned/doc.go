@@ -1,9 +1,9 @@
-// Package returned simulates the end of a sale: all tickets are held, some come back, and more people want them than
-// there are. Some are snipers, whose programs ask twenty times a second.
+// Package returned simulates the waitlist at the end of a sale: all tickets are held, some are released, and demand
+// exceeds supply. Some buyers are snipers, bots that poll twenty times a second.
 //
-// The line (stockd/returns) and the segments (stockd/stock) are those of the product. Clocks, network, commits and
-// people are simulated. A run is one goroutine with one seed; the same seed gives the same run.
+// It runs the waitlist (stockd/returns) and the segments (stockd/stock) unmodified, and simulates the clocks, the
+// network, commits and buyers. A run is single-threaded and determined by its seed.
 //
-// The check at each hold (check.go): no seat goes past somebody who was earlier in the order, had been asking for a
-// second, was present, and could have had it. The measure: tickets per sniper over tickets per fan.
+// At each hold, check.go verifies that no seat bypasses an earlier buyer who has been polling for a second, is still
+// present, and could have used it. A run also measures the tickets per sniper and per fan.
 package returned

@@ -10,20 +10,20 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// person asks for tickets until they have some.
+// person is a buyer who polls the waitlist until they have bought tickets.
 type person struct {
 	returns.Asker
-	sniper bool
-	first  time.Duration // first request that the line got
-	asked  time.Duration // the last one
-	late   int           // number of their last unpaid hold among all; 0: none
-	busy   bool          // has a hold, or tries one
+	sniper    bool
+	firstPoll time.Duration // when the waitlist received the first request, or -1
+	lastPoll  time.Duration // when it received the latest
+	late      int           // sequence number of the last abandoned hold, or 0
+	busy      bool          // has a hold or is requesting one
 }
 
-// join adds a new person at the end of the order.
+// join adds a new person with the next rank.
 func (w *world) join() {
 	w.joined++
-	p := &person{sniper: w.joined%each == 0, first: -1}
+	p := &person{sniper: w.joined%sniperRatio == 0, firstPoll: -1}
 	p.Asker = returns.Asker{Tid: w.id(), Edition: 1, Rank: uint64(w.joined), Wish: returns.Wish{
 		Categories: 1, Quantity: int32(1 + w.rng.IntN(partyMax)),
 	}}
@@ -34,44 +34,44 @@ func (w *world) join() {
 		w.result.Fans++
 	}
 	w.people = append(w.people, p)
-	w.after(w.between(0, 5*time.Second), func() { w.ask(p) })
+	w.after(w.between(0, 5*time.Second), func() { w.poll(p) })
 }
 
-// ask sends a request: the line's answer, the hold, and the next request.
-func (w *world) ask(p *person) {
-	w.after(w.message(), func() {
-		if hold, open := w.line.Open(p.Tid); open {
-			w.line.Ended(p.Tid, hold, w.sold[hold])
+// poll queries the waitlist, and then either tries a hold or schedules the next poll.
+func (w *world) poll(p *person) {
+	w.after(w.networkDelay(), func() {
+		if hold, open := w.waitlist.Open(p.Tid); open {
+			w.waitlist.Ended(p.Tid, hold, w.sold[hold])
 		}
-		turn := w.line.Hear(w.clock(), returns.Word{Say: returns.Asks, Asker: p.Asker})
-		if p.asked = w.now; p.first < 0 {
-			p.first = w.now
+		turn := w.waitlist.Hear(w.clock(), returns.Word{Say: returns.Asks, Asker: p.Asker})
+		if p.lastPoll = w.now; p.firstPoll < 0 {
+			p.firstPoll = w.now
 		}
-		switch w.Wrong {
+		switch w.Mutant {
 		case NoOrder:
 			turn.Allowed, turn.Segments = true, nil
 		case NoNarrowing:
 			turn.Segments = nil
 		}
 		if !turn.Allowed {
-			w.again(p, turn)
+			w.schedulePoll(p, turn)
 			return
 		}
 		p.busy = true
-		w.after(w.message(), func() { w.try(p, w.candidates(p, turn), stock.TogetherRequired) })
+		w.after(w.networkDelay(), func() { w.tryHold(p, w.candidates(p, turn), stock.TogetherRequired) })
 	})
 }
 
-// again schedules the next request: fans ask when the line says so, snipers at once.
-func (w *world) again(p *person, turn returns.Turn) {
+// schedulePoll schedules the next poll: at the suggested interval for fans, and after sniperEvery for snipers.
+func (w *world) schedulePoll(p *person, turn returns.Turn) {
 	next := time.Duration(turn.NextAsk) * time.Second
 	if next = w.between(next*3/4, next*5/4); p.sniper {
 		next = sniperEvery
 	}
-	w.after(next, func() { w.ask(p) })
+	w.after(next, func() { w.poll(p) })
 }
 
-// candidates returns the segments to ask, like the API: those with enough free seats by the counts, else a few others.
+// candidates returns the segments to try, as the API does: those with enough free seats, or else up to three others.
 func (w *world) candidates(p *person, turn returns.Turn) []stock.SegmentNo {
 	var can, all []stock.SegmentNo
 	for _, i := range w.rng.Perm(len(w.segments)) {
@@ -89,31 +89,31 @@ func (w *world) candidates(p *person, turn returns.Turn) []stock.SegmentNo {
 	return all[:min(len(all), 3)]
 }
 
-// try asks one segment after the other: first for seats side by side, then for any.
-func (w *world) try(p *person, list []stock.SegmentNo, how stock.Together) {
+// tryHold tries the segments in order, first for adjacent seats and then for any seats.
+func (w *world) tryHold(p *person, list []stock.SegmentNo, how stock.Together) {
 	all := list
 	var next func()
 	next = func() {
 		if len(list) == 0 {
 			if how == stock.TogetherRequired && p.Wish.Quantity > 1 {
-				w.try(p, all, stock.TogetherPreferred)
+				w.tryHold(p, all, stock.TogetherPreferred)
 				return
 			}
-			w.after(w.message(), func() {
+			w.after(w.networkDelay(), func() {
 				p.busy = false
-				w.again(p, w.line.Hear(w.clock(), returns.Word{Say: returns.Refused, Asker: p.Asker}))
+				w.schedulePoll(p, w.waitlist.Hear(w.clock(), returns.Word{Say: returns.Refused, Asker: p.Asker}))
 			})
 			return
 		}
 		s := w.segments[list[0]-1]
 		list = list[1:]
-		w.after(w.message(), func() { w.hold(p, s, how, next) })
+		w.after(w.networkDelay(), func() { w.hold(p, s, how, next) })
 	}
 	next()
 }
 
-func (w *world) hold(p *person, s *owned, how stock.Together, next func()) {
-	fitted := w.fitting(known)
+func (w *world) hold(p *person, s *segment, how stock.Together, next func()) {
+	fitted := w.fittingSizes(reportDelay)
 	id := w.id()
 	w.apply(s, stock.Command{Kind: stock.KindHold, Hold: id, Ask: stock.Ask{Quantity: p.Wish.Quantity, Together: how},
 		TTL: forever, MaxTTL: forever, Request: stock.Request{Scope: p.Tid, Key: id, Fingerprint: id}}, func(a stock.Answer) {
@@ -121,16 +121,19 @@ func (w *world) hold(p *person, s *owned, how stock.Together, next func()) {
 			next()
 			return
 		}
-		w.after(w.message(), func() { w.got(p, s, a) })
+		w.after(w.networkDelay(), func() { w.useHold(p, s, a) })
 	})
-	w.passed(p, s, fitted)
+	w.checkNotOvertaken(p, s, fitted)
 }
 
-// got handles a hold. Most people pay, and a new person comes. The others let it go after a while and ask again.
-func (w *world) got(p *person, s *owned, a stock.Answer) {
+// useHold handles a granted hold. Most people pay and are replaced by a new person; the rest release the hold later and
+// resume polling.
+func (w *world) useHold(p *person, s *segment, a stock.Answer) {
 	w.result.Holds++
 	hold := a.Hold.ID
-	w.after(w.message(), func() { w.line.Hear(w.clock(), returns.Word{Say: returns.Got, Asker: p.Asker, Hold: hold}) })
+	w.after(w.networkDelay(), func() {
+		w.waitlist.Hear(w.clock(), returns.Word{Say: returns.Got, Asker: p.Asker, Hold: hold})
+	})
 	if w.rng.IntN(10) > 0 {
 		w.sold[hold] = true
 		w.tickets[index(p.sniper)] += len(a.Hold.Seats)
@@ -139,10 +142,10 @@ func (w *world) got(p *person, s *owned, a stock.Answer) {
 		return
 	}
 	w.after(w.between(time.Second, 10*time.Second), func() {
-		w.result.LetGo++
+		w.result.Abandoned++
 		w.release(s, hold)
-		p.busy, p.late, p.first = false, w.result.LetGo, -1
-		w.ask(p)
+		p.busy, p.late, p.firstPoll = false, w.result.Abandoned, -1
+		w.poll(p)
 	})
 }
 
@@ -153,14 +156,14 @@ func index(sniper bool) int {
 	return 0
 }
 
-func (w *world) release(s *owned, hold uuid.UUID) {
+func (w *world) release(s *segment, hold uuid.UUID) {
 	w.result.Returned++
 	id := w.id()
 	request := stock.Request{Scope: id, Key: id, Fingerprint: id}
 	w.apply(s, stock.Command{Kind: stock.KindRelease, Hold: hold, Request: request},
 		func(a stock.Answer) {
-			if s.back = w.now; a.Code != stock.CodeOK {
-				w.fail("a release is answered with %d", a.Code)
+			if s.lastReturn = w.now; a.Code != stock.CodeOK {
+				w.fail("a release returned code %d", a.Code)
 			}
 		})
 }

@@ -10,7 +10,7 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// Run simulates until a minute after the last return.
+// Run runs the simulation until one minute after the last return.
 func Run(cfg Config) Result {
 	w := newWorld(cfg)
 	w.holdAll()
@@ -38,14 +38,14 @@ func Run(cfg Config) Result {
 			course.Write([]byte{byte(n >> (8 * i))})
 		}
 	}
-	r.Course = course.Sum64()
+	r.Hash = course.Sum64()
 	return *r
 }
 
 // holdAll holds all seats in parties of one to four, and schedules the returns.
 func (w *world) holdAll() {
 	type old struct {
-		s    *owned
+		s    *segment
 		hold uuid.UUID
 	}
 	var all []old

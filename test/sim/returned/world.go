@@ -12,52 +12,52 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// Config sets up a run.
+// Config configures a run.
 type Config struct {
 	Seed    uint64
-	Returns int // holds that come back
-	People  int // people who ask at any time; every eleventh is a sniper
-	Wrong   Mutant
+	Returns int // number of holds to release
+	People  int // concurrent buyers; every eleventh is a sniper
+	Mutant  Mutant
 }
 
-// Mutant is a way to break the line; a check must notice it.
+// Mutant names a deliberate bug in the use of the waitlist, which a check must detect.
 type Mutant string
 
 // The mutants.
 const (
 	NoMutant    Mutant = ""
-	NoOrder     Mutant = "no-order"     // everybody may always try
-	NoNarrowing Mutant = "no-narrowing" // people who may try one segment may try all
+	NoOrder     Mutant = "no-order"     // every buyer may try a hold at any time
+	NoNarrowing Mutant = "no-narrowing" // a buyer allowed one segment may try all
 )
 
-// Mutants has all of them.
+// Mutants lists all mutants.
 var Mutants = []Mutant{NoOrder, NoNarrowing}
 
-// Result is the result of a run.
+// Result holds the violations and measurements of a run.
 type Result struct {
 	Fails             []string
 	Returned, Holds   int
-	Fans, Snipers     int // all who ever asked
+	Fans, Snipers     int // totals over the run
 	PerFan, PerSniper float64
-	LetGo             int
-	Left              int32 // free places at the end
+	Abandoned         int
+	Left              int32 // free seats at the end
 	Passed            time.Duration
-	Course            uint64
+	Hash              uint64
 }
 
 const (
-	event       = stock.EventID(1)
-	segments    = 40
-	rowsOf      = 8
-	seatsOfARow = 16
-	sniperEvery = 50 * time.Millisecond
-	partyMax    = 4
-	each        = 11 // every eleventh newcomer is a sniper
-	returnEvery = 100 * time.Millisecond
-	forever     = int64(24 * time.Hour / time.Millisecond)
+	event          = stock.EventID(1)
+	segments       = 40
+	rowsPerSegment = 8
+	seatsPerRow    = 16
+	sniperEvery    = 50 * time.Millisecond
+	partyMax       = 4
+	sniperRatio    = 11 // every eleventh newcomer is a sniper
+	returnEvery    = 100 * time.Millisecond
+	forever        = int64(24 * time.Hour / time.Millisecond)
 )
 
-// task is a scheduled event; n keeps the order of simultaneous ones.
+// task is a scheduled event. n orders simultaneous events.
 type task struct {
 	at time.Duration
 	n  int
@@ -77,13 +77,13 @@ func (t *tasks) Pop() any {
 	return last
 }
 
-// owned is a segment at its owner.
-type owned struct {
-	engine *stock.Segment
-	no     stock.SegmentNo
-	back   time.Duration // time of the last return
-	free   time.Duration // time of the lane's next commit
-	heard  time.Duration // arrival of the last report
+// segment is a segment's engine together with its owner's timing state.
+type segment struct {
+	engine     *stock.Segment
+	no         stock.SegmentNo
+	lastReturn time.Duration
+	nextCommit time.Duration // when the last queued commit completes
+	lastReport time.Duration // when the last report reaches the waitlist
 }
 
 type world struct {
@@ -92,21 +92,21 @@ type world struct {
 	n        int
 	tasks    tasks
 	rng      *rand.Rand
-	line     *returns.Line
-	segments []*owned
-	people   []*person // waiting
+	waitlist *returns.Line
+	segments []*segment
+	people   []*person // buyers who have not paid yet
 	joined   int
 	sold     map[uuid.UUID]bool
 	result   Result
-	tickets  [2]int // of fans and snipers
+	tickets  [2]int // sold to fans and to snipers
 	trials   uint64
 }
 
 func newWorld(cfg Config) *world {
 	w := &world{Config: cfg, rng: rand.New(rand.NewPCG(cfg.Seed, 1)), sold: map[uuid.UUID]bool{}}
 	var seats []stock.SeatSpec
-	for r := range rowsOf {
-		for i := range seatsOfARow {
+	for r := range rowsPerSegment {
+		for i := range seatsPerRow {
 			seats = append(seats, stock.SeatSpec{
 				Row: int32(r), Block: int32(r), X: float32(i), Y: float32(r), Distance: float32(r*20 + i),
 			})
@@ -119,10 +119,10 @@ func newWorld(cfg Config) *world {
 	var places []returns.Place
 	for i := range segments {
 		no := stock.SegmentNo(i + 1)
-		w.segments = append(w.segments, &owned{engine: stock.NewSegment(layout, event, no), no: no})
+		w.segments = append(w.segments, &segment{engine: stock.NewSegment(layout, event, no), no: no})
 		places = append(places, returns.Place{No: no, Home: no, Categories: 1})
 	}
-	w.line = returns.NewLine(places)
+	w.waitlist = returns.NewLine(places)
 	return w
 }
 
@@ -131,15 +131,15 @@ func (w *world) after(d time.Duration, do func()) {
 	heap.Push(&w.tasks, task{w.now + d, w.n, do})
 }
 
-// clock returns the simulated time for the line.
+// clock returns the simulated wall time.
 func (w *world) clock() time.Time { return time.Unix(1_800_000_000, 0).Add(w.now) }
 
 func (w *world) between(a, b time.Duration) time.Duration {
 	return a + time.Duration(w.rng.Int64N(int64(b-a)))
 }
 
-// message returns the delay of a message in a fast network that is sometimes slow.
-func (w *world) message() time.Duration {
+// networkDelay returns a random message latency, which is occasionally high.
+func (w *world) networkDelay() time.Duration {
 	if w.rng.IntN(20) == 0 {
 		return w.between(5*time.Millisecond, 60*time.Millisecond)
 	}
@@ -157,25 +157,25 @@ func (w *world) fail(format string, args ...any) {
 	w.result.Fails = append(w.result.Fails, fmt.Sprintf("%v: ", w.now)+fmt.Sprintf(format, args...))
 }
 
-// apply applies a command at a segment's owner, and answers after the commit if there is one.
-func (w *world) apply(s *owned, cmd stock.Command, answer func(stock.Answer)) {
+// apply runs a command on a segment, and calls answer after the commit, or immediately if none is needed.
+func (w *world) apply(s *segment, cmd stock.Command, answer func(stock.Answer)) {
 	cmd.Event, cmd.Segment = event, s.no
 	effect := s.engine.Apply(cmd, w.now.Milliseconds())
 	if effect.Op == nil {
 		answer(effect.Answer)
 		return
 	}
-	s.free = max(s.free, w.now) + w.between(time.Millisecond, 8*time.Millisecond)
-	w.after(s.free-w.now, func() {
+	s.nextCommit = max(s.nextCommit, w.now) + w.between(time.Millisecond, 8*time.Millisecond)
+	w.after(s.nextCommit-w.now, func() {
 		a := s.engine.Settle(effect.Op, stock.OutcomeApplied, w.now.Milliseconds())
 		w.report(s)
 		answer(a)
 	})
 }
 
-// report reports the free places to the line. Reports of a segment stay in order.
-func (w *world) report(s *owned) {
+// report sends a segment's availability to the waitlist. Reports of one segment arrive in order.
+func (w *world) report(s *segment) {
 	r := returns.Report{Segment: s.no, Free: s.engine.Counts().Free, Run: s.engine.LargestRun()}
-	s.heard = max(s.heard, w.now+w.message())
-	w.after(s.heard-w.now, func() { w.line.Report(r) })
+	s.lastReport = max(s.lastReport, w.now+w.networkDelay())
+	w.after(s.lastReport-w.now, func() { w.waitlist.Report(r) })
 }

@@ -1,4 +1,4 @@
-// Command cmd simulates a sale at a waiting room: see package crowd.
+// Command cmd runs the waiting room simulator of package crowd and prints its measurements.
 package main
 
 import (
@@ -15,22 +15,23 @@ import (
 
 func main() {
 	var cfg crowd.Config
-	flag.Uint64Var(&cfg.Seed, "seed", 1, "the run: the same seed takes the same course")
-	flag.IntVar(&cfg.People, "people", 0, "how many come (default 1000000)")
-	flag.IntVar(&cfg.Edges, "edges", 0, "how many edges there are (default 8)")
+	flag.Uint64Var(&cfg.Seed, "seed", 1, "random seed; the same seed repeats a run")
+	flag.IntVar(&cfg.People, "people", 0, "number of visitors (default 1000000)")
+	flag.IntVar(&cfg.Edges, "edges", 0, "number of edges (default 8)")
 	flag.Float64Var(&cfg.Rate, "rate", 0, "passes per second (default a thousandth of the people)")
-	flag.IntVar(&cfg.MaxActive, "max-active", 0, "people inside at most (default 40 s of the rate)")
+	flag.IntVar(&cfg.MaxActive, "max-active", 0, "maximum number of admitted visitors (default 40 s of the rate)")
 	flag.IntVar(&cfg.Tickets, "tickets", 0, "tickets on sale (default a fifth of the people)")
-	flag.DurationVar(&cfg.Lobby, "lobby", 0, "how long before the opening people come (default 5m)")
-	flag.Func("against", "somebody works against the fans: "+names(crowd.Adversaries),
+	flag.DurationVar(&cfg.Lobby, "lobby", 0, "duration of the lobby before the opening (default 5m)")
+	flag.Func("against", "adversary that competes with the fans: "+names(crowd.Adversaries),
 		oneOf(&cfg.Against, crowd.Adversaries))
-	flag.IntVar(&cfg.Each, "each", 0, "places that ghosts take beside each fan (default 100)")
+	flag.IntVar(&cfg.Each, "each", 0, "places that ghosts take per fan (default 100)")
 	flag.BoolVar(&cfg.Site, "site", false, "simulate an unmodified site with a surge instead of a sale")
 	flag.Float64Var(&cfg.Load, "load", 0, "for -site: browsers in the quiet phases, as a share of the rate (default 0.3)")
-	flag.BoolVar(&cfg.Calm, "calm", false, "nothing goes wrong")
-	flag.Func("mutant", "break a simulated part on purpose: "+names(crowd.Mutants), oneOf(&cfg.Wrong, crowd.Mutants))
+	flag.BoolVar(&cfg.Calm, "calm", false, "disable faults")
+	flag.Func("mutant",
+		"inject a deliberate bug into a simulated component: "+names(crowd.Mutants), oneOf(&cfg.Mutant, crowd.Mutants))
 	verdict := flag.Bool("verdict", false, "run small sites, and sales against every adversary; print the first violation")
-	seeds := flag.Int("seeds", 1, "for -verdict: at most so many of each")
+	seeds := flag.Int("seeds", 1, "for -verdict: maximum number of seeds")
 	flag.Parse()
 	if flag.NArg() > 0 {
 		fmt.Fprintf(os.Stderr, "unexpected argument %q; -h lists the flags\n", flag.Arg(0))
@@ -61,11 +62,11 @@ func names[S ~string](all []S) string {
 	return strings.Join(list, ", ")
 }
 
-// oneOf takes one of the words into a setting.
+// oneOf returns a flag parser that stores its argument in into and rejects values that are not in all.
 func oneOf[S ~string](into *S, all []S) func(string) error {
 	return func(text string) error {
 		if *into = S(text); !slices.Contains(all, *into) {
-			return fmt.Errorf("known are %s", names(all))
+			return fmt.Errorf("must be one of %s", names(all))
 		}
 		return nil
 	}
@@ -96,7 +97,7 @@ func show(r *crowd.Result, took time.Duration) {
 	} else {
 		showSale(r)
 	}
-	fmt.Printf("simulated: %v · took %v · course %016x\n", r.Simulated, took.Round(100*time.Millisecond), r.Course)
+	fmt.Printf("simulated: %v · took %v · course %016x\n", r.Simulated, took.Round(100*time.Millisecond), r.Hash)
 	fmt.Printf("violations: %d\n", r.Violations)
 }
 
