@@ -9,29 +9,29 @@ import (
 	"ticketrush/client/shop"
 )
 
-// money is what became of payments that did not end as tickets.
-type money struct {
-	mu      sync.Mutex // guards what follows
+// refundLog records refunds, late payments and disputes during a run.
+type refundLog struct {
+	mu      sync.Mutex // guards the fields below
 	Refunds Refunds
-	returns []giveBack
+	returns []seatReturn
 }
 
-// Refunds counts what went back, and why.
+// Refunds counts refunds, late payments and disputes.
 type Refunds struct {
-	Asked      int // by buyers, for an order or a line of it, and by ops for the event that was cancelled
-	Sent       int // by the bank
-	Seats      int // that were returned, and were found on sale or with somebody else
-	Again      int // of those: sold again
-	Late       int // payments that succeeded when their order had expired
-	LateSeats  int // of those: that got their seats after all
-	LateOthers int // of those: that took others; for the rest the money went back
+	Asked      int // refunds requested by buyers or by the event's cancellation
+	Sent       int // refunds that the provider sent
+	Seats      int // seats returned to sale
+	Again      int // returned seats that were resold
+	Late       int // payments that succeeded after their order expired
+	LateSeats  int // late payments that got their original seats
+	LateOthers int // late payments that got other seats; the rest were refunded
 	Disputes   int
 	Lost       int
-	Cancelled  int // orders that the event had which was cancelled
-	CancelSent int // of those: refunds that were sent
+	Cancelled  int // orders of the cancelled event
+	CancelSent int // refunds sent for those orders
 }
 
-// add is of all deployments.
+// add adds the counts of another deployment to r.
 func (r *Refunds) add(of *Refunds) {
 	for _, n := range []struct{ all, of *int }{
 		{&r.Asked, &of.Asked}, {&r.Sent, &of.Sent}, {&r.Seats, &of.Seats}, {&r.Again, &of.Again}, {&r.Late, &of.Late},
@@ -42,64 +42,65 @@ func (r *Refunds) add(of *Refunds) {
 	}
 }
 
-// giveBack is a return of seats. Nobody learns when they are on sale again, so it counts as one operation until the
-// end.
-type giveBack struct {
-	h    held
+// seatReturn is a refund of seats. Clients cannot observe when the seats go back on sale, so the history treats it as
+// one operation that lasts until the end of the run.
+type seatReturn struct {
+	h    heldSeats
 	from time.Time
 }
 
-func (m *money) count(f func(*Refunds)) {
+func (m *refundLog) count(f func(*Refunds)) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	f(&m.Refunds)
 }
 
-// returned records a return of seats.
-func (c *crowd) returned(h held, from time.Time) {
-	c.money.mu.Lock()
-	c.money.returns = append(c.money.returns, giveBack{h, from})
-	c.money.mu.Unlock()
-	c.mark(h.labels(), false)
+// recordReturn records a refund of seats and lets buyers pick them again.
+func (c *crowd) recordReturn(h heldSeats, from time.Time) {
+	c.refunds.mu.Lock()
+	c.refunds.returns = append(c.refunds.returns, seatReturn{h, from})
+	c.refunds.mu.Unlock()
+	c.markSold(h.labels(), false)
 }
 
-// sells notes a sale.
-func (c *crowd) sells(labels []string) {
-	c.mark(labels, true)
+// recordSale counts sold seats and stops buyers from picking them.
+func (c *crowd) recordSale(labels []string) {
+	c.markSold(labels, true)
 	c.sales.Add(int64(len(labels)))
 }
 
-// allReturned writes the returns into the history, when nothing is under way any more: each has happened by now.
-func (c *crowd) allReturned() {
-	c.money.mu.Lock()
-	defer c.money.mu.Unlock()
+// flushReturns adds all returns to the history. Call it only when the deployment is idle, so that every return has
+// completed.
+func (c *crowd) flushReturns() {
+	c.refunds.mu.Lock()
+	defer c.refunds.mu.Unlock()
 	now := time.Now()
-	for _, r := range c.money.returns {
+	for _, r := range c.refunds.returns {
 		c.history.add(r.h.labels(), op{verb: verbReturn, hold: r.h.uuid}, r.from, now)
-		c.money.Refunds.Seats += len(r.h.Items)
+		c.refunds.Refunds.Seats += len(r.h.Items)
 	}
-	c.money.Refunds.Again = c.history.again()
+	c.refunds.Refunds.Again = c.history.resales()
 }
 
-// bought is an order that has its tickets.
-type bought struct {
-	held
+// purchase is an order whose tickets were issued.
+type purchase struct {
+	heldSeats
 	order   shop.Order
 	payment shop.Payment
 }
 
-// Parts in a hundred of what a buyer does with what they have bought; the others keep it.
+// Percentages of purchases that buyers refund or dispute.
 const (
-	ofReturn  = 25 // give all of it back
-	ofPart    = 15 // give one seat back
-	ofDispute = 10 // have the bank ask for the money; half of them get it
+	refundPercent        = 25 // refund the whole order
+	partialRefundPercent = 15 // refund one seat
+	disputePercent       = 10 // open a dispute; half end in a chargeback
 )
 
-// decided follows an order until it is decided what its buyer has, also when it was paid late: then the same seats,
-// others that they are offered and take, or do not want, or the money. That nothing follows any more is known when the
-// bank has the payment back.
-func (b *buyer) decided(ctx context.Context, h held, o shop.Order, p shop.Payment) (shop.Order, bool) {
-	o, ok := b.follow(ctx, o, "issued", "expired")
+// awaitOutcome polls an order until its outcome is final. After a late payment the buyer gets the original seats,
+// accepts or declines other seats, or is refunded. An expired order is final only once the provider has reversed its
+// payment.
+func (b *buyer) awaitOutcome(ctx context.Context, h heldSeats, o shop.Order, p shop.Payment) (shop.Order, bool) {
+	o, ok := b.awaitState(ctx, o, "issued", "expired")
 	if !ok || o.State == "issued" {
 		return o, ok
 	}
@@ -109,27 +110,27 @@ func (b *buyer) decided(ctx context.Context, h held, o shop.Order, p shop.Paymen
 			seats = append(seats, shop.WishItem{Seat: line.Seat})
 		}
 	}
-	if len(seats) > 0 && b.dice.IntN(2) == 0 { // somebody else wants them, too
-		if rival, ok := b.take(ctx, h.segments, seats); ok {
+	if len(seats) > 0 && b.rng.IntN(2) == 0 { // compete for the seats with another hold
+		if rival, ok := b.hold(ctx, h.segments, seats); ok {
 			defer b.release(ctx, rival)
 		}
 	}
-	takes := b.dice.IntN(3) > 0
-	o, ok = b.watch(ctx, o, func(o shop.Order) bool {
+	takes := b.rng.IntN(3) > 0
+	o, ok = b.pollOrder(ctx, o, func(o shop.Order) bool {
 		switch {
 		case o.Offer != nil:
-			// Refused when it has ended meanwhile.
-			_ = b.wire.ask(ctx, 0, func(c *shop.Client) error { return c.AnswerOffer(ctx, o, takes) })
+			// This fails harmlessly if the offer has expired.
+			_ = b.endpoint.call(ctx, 0, func(c *shop.Client) error { return c.AnswerOffer(ctx, o, takes) })
 			return false
 		case o.State == "issued" || o.State == "refunded":
 			return true
 		case o.State != "expired":
 			return false
 		}
-		now, ok := b.press(ctx, p, "send-refunds") // as it does anyway: only to hear how the payment is
+		now, ok := b.press(ctx, p, "send-refunds") // only to read the payment's state; refunds are sent anyway
 		return ok && slices.Contains([]string{"voided", "failed", "refunded"}, now.State)
 	})
-	b.crowd.money.count(func(r *Refunds) {
+	b.crowd.refunds.count(func(r *Refunds) {
 		r.Late++
 		switch {
 		case !ok || o.State != "issued":
@@ -143,72 +144,72 @@ func (b *buyer) decided(ctx context.Context, h held, o shop.Order, p shop.Paymen
 	return o, ok
 }
 
-// after does something with what was bought, or leaves it.
-func (b *buyer) after(ctx context.Context, x bought) {
-	switch n := b.dice.IntN(100); {
-	case n < ofReturn:
-		b.giveBack(ctx, x, x.Items)
-	case n < ofReturn+ofPart:
-		i := b.dice.IntN(len(x.Items))
-		b.giveBack(ctx, x, x.Items[i:i+1])
-	case n < ofReturn+ofPart+ofDispute:
+// afterPurchase randomly refunds, disputes or keeps a purchase.
+func (b *buyer) afterPurchase(ctx context.Context, x purchase) {
+	switch n := b.rng.IntN(100); {
+	case n < refundPercent:
+		b.refund(ctx, x, x.Items)
+	case n < refundPercent+partialRefundPercent:
+		i := b.rng.IntN(len(x.Items))
+		b.refund(ctx, x, x.Items[i:i+1])
+	case n < refundPercent+partialRefundPercent+disputePercent:
 		b.dispute(ctx, x)
 	}
 }
 
-// giveBack asks for the money of some seats and waits until it is sent.
-func (b *buyer) giveBack(ctx context.Context, x bought, lines []shop.Line) {
-	left := held{Hold: shop.Hold{ID: x.ID, Items: lines}, uuid: x.uuid}
+// refund requests a refund of some order lines and waits until it is sent.
+func (b *buyer) refund(ctx context.Context, x purchase, lines []shop.Line) {
+	left := heldSeats{Hold: shop.Hold{ID: x.ID, Items: lines}, uuid: x.uuid}
 	from := time.Now()
-	b.crowd.tickets.giveUp(x.order.ID, left.labels(), from)
-	if err := b.wire.ask(ctx, 0, func(c *shop.Client) error { return c.Refund(ctx, x.order, lines) }); err != nil {
-		b.crowd.book.failed("%s: %v", b.wire.name, err)
-		if refusal(err) == nil {
+	b.crowd.tickets.markReturned(x.order.ID, left.labels(), from)
+	if err := b.endpoint.call(ctx, 0, func(c *shop.Client) error { return c.Refund(ctx, x.order, lines) }); err != nil {
+		b.crowd.tally.failed("%s: %v", b.endpoint.name, err)
+		if problemOf(err) == nil {
 			b.crowd.history.add(left.labels(), op{verb: verbReturn, hold: x.uuid, open: true}, from, time.Now())
 		}
 		return
 	}
 	b.crowd.ops.Add(1)
-	b.crowd.money.count(func(r *Refunds) { r.Asked++ })
-	b.crowd.returned(left, from)
+	b.crowd.refunds.count(func(r *Refunds) { r.Asked++ })
+	b.crowd.recordReturn(left, from)
 	end := "issued"
 	if len(lines) == len(x.Items) {
 		end = "refunded"
 	}
-	o, ok := b.follow(ctx, x.order, end)
+	o, ok := b.awaitState(ctx, x.order, end)
 	if !ok {
 		return
 	}
 	if len(o.Refunds) != 1 || o.Refunds[0].State != "sent" {
-		b.crowd.book.failed("order %s is %s, and its refunds are %+v", o.ID, o.State, o.Refunds)
+		b.crowd.tally.failed("order %s is %s, and its refunds are %+v", o.ID, o.State, o.Refunds)
 		return
 	}
-	b.crowd.money.count(func(r *Refunds) { r.Sent++ })
+	b.crowd.refunds.count(func(r *Refunds) { r.Sent++ })
 }
 
-// dispute has the bank ask for the money of an order, and decide.
-func (b *buyer) dispute(ctx context.Context, x bought) {
+// dispute opens a dispute on a purchase and resolves it at random.
+func (b *buyer) dispute(ctx context.Context, x purchase) {
 	if _, ok := b.press(ctx, x.payment, "dispute"); !ok {
 		return
 	}
-	b.crowd.money.count(func(r *Refunds) { r.Disputes++ })
-	if _, ok := b.follow(ctx, x.order, "disputed"); !ok {
+	b.crowd.refunds.count(func(r *Refunds) { r.Disputes++ })
+	if _, ok := b.awaitState(ctx, x.order, "disputed"); !ok {
 		return
 	}
 	button, end := "dispute-won", "issued"
-	if b.dice.IntN(2) == 0 {
+	if b.rng.IntN(2) == 0 {
 		button, end = "dispute-lost", "refunded"
 	}
 	from := time.Now()
 	if end == "refunded" {
-		b.crowd.tickets.giveUp(x.order.ID, x.labels(), from)
+		b.crowd.tickets.markReturned(x.order.ID, x.labels(), from)
 	}
 	if _, ok := b.press(ctx, x.payment, button); !ok {
 		return
 	}
 	if end == "refunded" {
-		b.crowd.money.count(func(r *Refunds) { r.Lost++ })
-		b.crowd.returned(x.held, from)
+		b.crowd.refunds.count(func(r *Refunds) { r.Lost++ })
+		b.crowd.recordReturn(x.heldSeats, from)
 	}
-	b.follow(ctx, x.order, end)
+	b.awaitState(ctx, x.order, end)
 }

@@ -10,42 +10,42 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// crowd is the load: buyers who hold, extend, release, order, cancel, pay and give back, half of them through the edge
-// and half straight at the nodes.
+// crowd is the load generator. Its buyers hold, extend, release, order, cancel, pay and refund, half through the edge
+// and half directly at the nodes.
 type crowd struct {
-	wires   []*wire
-	places  *places
-	history *history
-	book    *book
-	buyers  int
-	opsMax  int64
+	endpoints []*endpoint
+	seats     *seatIndex
+	history   *history
+	tally     *tally
+	buyers    int
+	opsMax    int64
 
-	ops     atomic.Int64 // answered operations
-	sales   atomic.Int64 // seats and units that were sold
-	window  []sync.Mutex // one for each segment, guarding its part of sold
+	ops     atomic.Int64 // completed operations
+	sales   atomic.Int64 // seats and area units sold
+	window  []sync.Mutex // window[i] guards sold[i]
 	sold    []map[int]bool
 	running sync.WaitGroup
 	stop    chan struct{}
-	money   *money
+	refunds *refundLog
 	matinee *matinee
 	tickets *receipts
 	spare   atomic.Int64 // number of seats that spareSeat has returned
 }
 
-// hot is how many seats of a segment buyers look at, the first ones that are not sold: few enough that they often want
-// the same.
-const hot = 40
+// hotSeats limits buyers to the first unsold seats of a segment, so that they often compete for the same seat.
+const hotSeats = 40
 
-// payMax bounds how long one buyer may poll for the end of a payment.
+// payMax limits how long a buyer polls an order.
 const payMax = 90 * time.Second
 
-func newCrowd(wires []*wire, p *places, h *history, b *book, buyers int, opsMax int64) *crowd {
+func newCrowd(endpoints []*endpoint, p *seatIndex, h *history, b *tally, buyers int, opsMax int64) *crowd {
 	n := 0
 	for no := range p.segments {
 		n = max(n, no)
 	}
-	c := &crowd{wires: wires, places: p, history: h, book: b, buyers: buyers, opsMax: opsMax, stop: make(chan struct{}),
-		money: &money{}, matinee: newMatinee(), tickets: &receipts{}, window: make([]sync.Mutex, n+1),
+	c := &crowd{endpoints: endpoints, seats: p, history: h, tally: b, buyers: buyers, opsMax: opsMax,
+		stop:    make(chan struct{}),
+		refunds: &refundLog{}, matinee: newMatinee(), tickets: &receipts{}, window: make([]sync.Mutex, n+1),
 		sold: make([]map[int]bool, n+1)}
 	for i := range c.sold {
 		c.sold[i] = map[int]bool{}
@@ -53,10 +53,10 @@ func newCrowd(wires []*wire, p *places, h *history, b *book, buyers int, opsMax 
 	return c
 }
 
-// start sends the buyers. They stop after finish, each at the end of what it has begun; ctx cuts them off.
+// start starts the buyers. They stop gracefully after finish, or immediately when ctx is cancelled.
 func (c *crowd) start(ctx context.Context) {
 	for i := range c.buyers {
-		b := &buyer{crowd: c, wire: c.wires[i%len(c.wires)], dice: rand.New(rand.NewPCG(uint64(i), 7))}
+		b := &buyer{crowd: c, endpoint: c.endpoints[i%len(c.endpoints)], rng: rand.New(rand.NewPCG(uint64(i), 7))}
 		c.running.Go(func() {
 			for c.ops.Load() < c.opsMax {
 				select {
@@ -65,7 +65,7 @@ func (c *crowd) start(ctx context.Context) {
 				case <-ctx.Done():
 					return
 				default:
-					if b.dice.IntN(ofMatinee) > 0 || !b.visitMatinee(ctx) {
+					if b.rng.IntN(matineeOneIn) > 0 || !b.visitMatinee(ctx) {
 						b.visit(ctx)
 					}
 				}
@@ -74,20 +74,20 @@ func (c *crowd) start(ctx context.Context) {
 	}
 }
 
-// finish lets everybody end what they have begun.
+// finish stops the buyers and waits for their current visits to complete.
 func (c *crowd) finish() {
 	close(c.stop)
 	c.running.Wait()
 }
 
-// pick chooses neighbours in a segment among its hot seats.
-func (c *crowd) pick(dice *rand.Rand) (segment int, labels []string) {
-	segment = 1 + dice.IntN(sections)
-	seats := c.places.segments[segment]
+// pick chooses a random segment and one or two adjacent seats, starting at one of its hot seats.
+func (c *crowd) pick(rng *rand.Rand) (segment int, labels []string) {
+	segment = 1 + rng.IntN(sections)
+	seats := c.seats.segments[segment]
 	c.window[segment].Lock()
 	defer c.window[segment].Unlock()
 	var free []int
-	for i := 0; i < len(seats) && len(free) < hot; i++ {
+	for i := 0; i < len(seats) && len(free) < hotSeats; i++ {
 		if !c.sold[segment][i] {
 			free = append(free, i)
 		}
@@ -95,9 +95,9 @@ func (c *crowd) pick(dice *rand.Rand) (segment int, labels []string) {
 	if len(free) == 0 {
 		return segment, nil
 	}
-	first := free[dice.IntN(len(free))]
+	first := free[rng.IntN(len(free))]
 	labels = []string{seats[first]}
-	if next := first + 1; dice.IntN(2) == 0 && next < len(seats) && !c.sold[segment][next] {
+	if next := first + 1; rng.IntN(2) == 0 && next < len(seats) && !c.sold[segment][next] {
 		labels = append(labels, seats[next])
 	}
 	return segment, labels
@@ -107,16 +107,16 @@ func (c *crowd) pick(dice *rand.Rand) (segment int, labels []string) {
 func (c *crowd) spareSeat() (segment int, label string) {
 	n := int(c.spare.Add(1))
 	segment = 1 + n%sections
-	seats := c.places.segments[segment]
+	seats := c.seats.segments[segment]
 	return segment, seats[len(seats)-1-n/sections%len(seats)]
 }
 
-// mark moves the window past seats that nobody can get any more, or lets those be looked at again that go on sale.
-func (c *crowd) mark(labels []string, sold bool) {
+// markSold removes seats from those that pick chooses, or adds them back if sold is false.
+func (c *crowd) markSold(labels []string, sold bool) {
 	for _, label := range labels {
-		id, ok := c.places.at[label]
+		id, ok := c.seats.at[label]
 		if !ok {
-			continue // a place of the area: another one will do
+			continue // area units are interchangeable
 		}
 		seat := stock.SeatID(id)
 		c.window[seat.Segment()].Lock()

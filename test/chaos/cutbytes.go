@@ -7,12 +7,11 @@ import (
 	"ticketrush/client/shop"
 )
 
-// cutWait bounds how long a cut waits for a flush.
+// cutWait limits how long a cut waits for a flush.
 const cutWait = 2 * time.Second
 
-// stepsOf are the numbers of bytes after which a message is cut: each of the first and the last ones, where what is
-// written or not hangs on them.
-func stepsOf(edge int) (steps []int) {
+// cutOffsets returns the offsets of the first and last edge bytes of a message. Negative offsets count from its end.
+func cutOffsets(edge int) (steps []int) {
 	for n := range edge {
 		steps = append(steps, n)
 	}
@@ -22,20 +21,19 @@ func stepsOf(edge int) (steps []int) {
 	return steps
 }
 
-// cutBytes breaks flushes in the middle: the request after n bytes, so that Postgres never sees all of it; and its
-// answer, so that Postgres has committed and the node does not know. The batches are as they come; an answer has some
-// hundred bytes, and each of them is cut behind.
+// cutBytes resets the database connection at each of the cutOffsets of a flush. Cutting the request keeps it from
+// Postgres; cutting the response hides a commit from the node. It uses whichever batches the load produces.
 func cutBytes(ctx context.Context, d *deployment) (time.Duration, error) {
-	for _, w := range []way{toClient, toServer} {
-		for i, n := range stepsOf(cutEdge) {
+	for _, w := range []direction{toClient, toServer} {
+		for i, n := range cutOffsets(cutEdge) {
 			p := d.proxies[i%len(d.proxies)]
 			timer := time.NewTimer(cutWait)
 			select {
 			case <-p.cutNext(w, n):
-				d.book.note("cut")
+				d.tally.note("cut")
 			case <-timer.C:
 				p.disarm()
-				d.book.note("cut that met no flush")
+				d.tally.note("cut that met no flush")
 			case <-ctx.Done():
 				timer.Stop()
 				return 0, context.Cause(ctx)
@@ -61,5 +59,5 @@ func awaitFlushes(ctx context.Context, p *proxy) error {
 	return nil
 }
 
-// cutEdge is how many bytes at each end of a message are cut behind one by one.
+// cutEdge is the number of offsets that are tested at each end of a message.
 const cutEdge = 64

@@ -20,48 +20,48 @@ import (
 	"ticketrush/stockd/demo"
 )
 
-// deployment is a running demo with its crowd.
+// deployment is a running demo cluster together with its load and measurements.
 type deployment struct {
-	demo    *demo.Demo
-	proxies []*proxy // one for each node, between it and Postgres; none unless asked for
-	client  *client.Client
-	crowd   *crowd
-	history *history
-	book    *book
-	edge    *gaps
-	nodes   *gaps
-	frozen  *measured
-	door    *door // of the last change of keys; nil: there was none
-	pace    *pace
-	rates   map[bool]int       // operations per second, by whether the fault is a gentle one
-	cutOff  context.CancelFunc // ends the crowd without its leave
-	disk    *disk
-	before  [nodes]bool // which nodes run the version before
-	spaces  *spaces
-	rooms   *waitings // nil with nodes of the version before, whose rooms may be others
+	demo        *demo.Demo
+	proxies     []*proxy // one per node, in front of Postgres; only with needProxies
+	client      *client.Client
+	crowd       *crowd
+	history     *history
+	tally       *tally
+	edge        *gaps
+	nodes       *gaps
+	frozen      *measured
+	admissions  *admissionMeter // result of the last key rotation, or nil
+	pace        *rateLimiter
+	rates       map[bool]int       // operations per second, keyed by Fault.gentle
+	cancelCrowd context.CancelFunc // aborts the crowd's calls
+	disk        *disk
+	before      [nodes]bool // which nodes run the previous version
+	namespaces  *namespaces
+	rooms       *testRooms // nil with the previous version, whose room API may differ
 
-	organiser *organiser // nil with them too: they know no allocations
+	organiser *organiser // nil with the previous version, which may lack allocations
 
-	needs   need
-	stockd  string // the program for commands
-	dir     string // for the files of commands
+	needs   requirement
+	stockd  string // the executable for operator commands
+	dir     string // working directory of operator commands
 	servers *servers
 	patroni *pgtest.Patroni
-	outcome Failover  // of the fault that is being made
+	outcome Failover  // result of the current fault
 	entered []receipt // tickets that were green online during the faults
 	scans   int       // calls of scanOnline
 
-	transcript bytes.Buffer // of the commands
+	transcript bytes.Buffer // output of operator commands
 }
 
-// settings make the nodes of chaos quicker to move for balance than those of a sale, so that joins are seen within the
-// run; a payment whose webhook is lost is asked for after seconds.
+// settings make nodes rebalance sooner than by default, so that a join completes within a run, and shorten the wait for
+// a payment whose webhook is lost.
 var settings = map[string]string{"balance_after": `"3s"`, "move_cooldown": `"5s"`, "hot_stay": `"1s"`,
 	"payment_deadline": `"20s"`}
 
-// start runs a deployment and sends its crowd.
-func start(ctx context.Context, o Options, needs need) (d *deployment, err error) {
-	d = &deployment{edge: newGaps(), nodes: newGaps(), history: newHistory(), book: newBook(), pace: &pace{},
+// start starts a deployment and its crowd.
+func start(ctx context.Context, o Options, needs requirement) (d *deployment, err error) {
+	d = &deployment{edge: newGaps(), nodes: newGaps(), history: newHistory(), tally: newTally(), pace: &rateLimiter{},
 		rates: map[bool]int{false: o.Rate, true: o.Gentle}, needs: needs, stockd: o.Stockd}
 	d.pace.set(o.Rate)
 	defer func() {
@@ -73,7 +73,7 @@ func start(ctx context.Context, o Options, needs need) (d *deployment, err error
 	if d.dir, err = os.MkdirTemp("", "chaos"); err != nil {
 		return d, err
 	}
-	n := 5 * int(needs) // runs in parallel must not take the ports of a node that is down
+	n := 5 * int(needs) // parallel runs must not take the ports of a stopped node
 	options := demo.Options{
 		Executable: o.Stockd, Caddy: o.Caddy, Caddyfile: o.Caddyfile, NoEdge: o.Caddy == "", Event: eventSlug,
 		Out: o.Out, Setup: putOnSale,
@@ -88,24 +88,24 @@ func start(ctx context.Context, o Options, needs need) (d *deployment, err error
 		return d, err
 	}
 	ready := d.demo.Ready()
-	wires, err := d.wires(ready, options.NoEdge)
+	endpoints, err := d.endpoints(ready, options.NoEdge)
 	if err != nil {
 		return d, err
 	}
-	p, err := readPlaces(ctx, wires[0])
+	p, err := readSeatIndex(ctx, endpoints[0])
 	if err != nil {
 		return d, err
 	}
-	run, cutOff := context.WithCancel(context.WithoutCancel(ctx)) // what has begun is ended in order also when ctx ends
-	d.cutOff = cutOff
+	run, cutOff := context.WithCancel(context.WithoutCancel(ctx)) // let purchases finish even if ctx is cancelled
+	d.cancelCrowd = cutOff
 	if !options.NoEdge {
-		if err := d.keepPass(run, wires[0]); err != nil {
+		if err := d.keepPass(run, endpoints[0]); err != nil {
 			return d, err
 		}
 	}
 	if needs.lossy() {
-		// After a loss, buyers find their holds and orders gone. Only the errors that the wires record count.
-		d.crowd = newCrowd(wires, p, d.history, newBook(), o.Buyers, o.OpsMax)
+		// After a loss, buyers find their holds and orders gone. Only the errors that the endpoints record count.
+		d.crowd = newCrowd(endpoints, p, d.history, newTally(), o.Buyers, o.OpsMax)
 		d.crowd.start(run)
 		return d, nil
 	}
@@ -114,11 +114,11 @@ func start(ctx context.Context, o Options, needs need) (d *deployment, err error
 		if err != nil {
 			return d, err
 		}
-		if d.rooms, err = openRooms(run, config, d.book); err != nil {
+		if d.rooms, err = openRooms(run, config, d.tally); err != nil {
 			return d, err
 		}
 	}
-	d.crowd = newCrowd(wires, p, d.history, d.book, o.Buyers, o.OpsMax)
+	d.crowd = newCrowd(endpoints, p, d.history, d.tally, o.Buyers, o.OpsMax)
 	d.crowd.start(run)
 	if needs != needBefore {
 		err = d.organise(run)
@@ -126,21 +126,21 @@ func start(ctx context.Context, o Options, needs need) (d *deployment, err error
 	return d, err
 }
 
-// nodeSettings returns a node's configuration. A state file gives a node one more way to halt, so it is set where a
-// halt would be wrong, and left out where a halt is required.
+// nodeSettings returns a node's configuration. A state file is an additional way to detect a loss, so it is set where a
+// halt would be wrong, and omitted where a halt is required.
 func (d *deployment) nodeSettings(node int) map[string]string {
 	s := maps.Clone(settings)
 	switch {
 	case d.before[node]:
-		s["writes_per_second"] = "" // it does not know this
+		s["writes_per_second"] = "" // unknown to the previous version
 	case !d.needs.lossy():
 		s["state_file"] = strconv.Quote(filepath.Join(d.dir, fmt.Sprintf("node-%d.state", node+1)))
 	}
 	return s
 }
 
-// prepare makes what a fault needs and the demo does not have.
-func (d *deployment) prepare(ctx context.Context, run Options, o *demo.Options, needs need) (err error) {
+// prepare sets up the additional infrastructure that a group of faults requires.
+func (d *deployment) prepare(ctx context.Context, run Options, o *demo.Options, needs requirement) (err error) {
 	switch needs {
 	case needProxies:
 		for range nodes {
@@ -156,15 +156,15 @@ func (d *deployment) prepare(ctx context.Context, run Options, o *demo.Options, 
 			return err
 		}
 		o.PostgresDir = d.disk.path("pg")
-	case needSpaces:
-		if d.spaces, err = newSpaces(ctx); err != nil {
+	case needNamespaces:
+		if d.namespaces, err = newNamespaces(ctx); err != nil {
 			return err
 		}
-		o.NodeHosts, o.NodePrefix = d.spaces.hosts(), d.spaces.prefix
+		o.NodeHosts, o.NodePrefix = d.namespaces.hosts(), d.namespaces.prefix
 	case needBefore:
 		if run.Before == "" {
-			return fmt.Errorf("%w: name the program of the version before with -before; scripts/before.sh REF builds it",
-				errNotHere)
+			return fmt.Errorf("%w: pass the previous version's stockd with -before; scripts/before.sh REF builds it",
+				errUnsupported)
 		}
 		d.before = [nodes]bool{true, true, true}
 		o.NodeExecutable = func(node int) string {
@@ -175,11 +175,11 @@ func (d *deployment) prepare(ctx context.Context, run Options, o *demo.Options, 
 		}
 	case needEdge:
 		if o.NoEdge {
-			return fmt.Errorf("%w: it needs Caddy, the option -caddy", errNotHere)
+			return fmt.Errorf("%w: requires Caddy; set -caddy", errUnsupported)
 		}
 	case needPatroni:
 		if !run.Patroni {
-			return fmt.Errorf("%w: it needs the option -patroni, which make chaos PATRONI=1 sets", errNotHere)
+			return fmt.Errorf("%w: requires -patroni, which make chaos PATRONI=1 sets", errUnsupported)
 		}
 		return d.preparePatroni(ctx, o)
 	case needNothing:
@@ -191,9 +191,9 @@ func (d *deployment) prepare(ctx context.Context, run Options, o *demo.Options, 
 
 const nodes = 3
 
-// wires are the ways that the crowd takes. Without Caddy the edge's part is played by the client that Caddy's module is
-// made of.
-func (d *deployment) wires(ready demo.Ready, noEdge bool) ([]*wire, error) {
+// endpoints returns the crowd's two routes to the API: through the edge, and directly to the nodes. Without Caddy, the
+// edge route uses package client, as the Caddy module does.
+func (d *deployment) endpoints(ready demo.Ready, noEdge bool) ([]*endpoint, error) {
 	transport := func() *http.Transport {
 		return &http.Transport{
 			DialContext: (&net.Dialer{Timeout: 500 * time.Millisecond}).DialContext, MaxIdleConnsPerHost: 512,
@@ -216,40 +216,40 @@ func (d *deployment) wires(ready demo.Ready, noEdge bool) ([]*wire, error) {
 	for _, api := range ready.API {
 		nodes.hosts = append(nodes.hosts, strings.TrimPrefix(api, "http://"))
 	}
-	edge := &wire{name: "edge", options: through, gaps: d.edge, book: d.book, pace: d.pace}
-	straight := &wire{name: "node", gaps: d.nodes, book: d.book, pace: d.pace,
+	edge := &endpoint{name: "edge", options: through, gaps: d.edge, tally: d.tally, pace: d.pace}
+	straight := &endpoint{name: "node", gaps: d.nodes, tally: d.tally, pace: d.pace,
 		options: shop.Options{URL: ready.API[0], Transport: nodes, Timeout: 3 * time.Second}}
 	if d.needs.failsOver() {
 		edge.outage, straight.outage = outageMax, outageMax
 	}
-	return []*wire{edge, straight}, nil
+	return []*endpoint{edge, straight}, nil
 }
 
-// settleMax bounds how long what was begun may take to end when all faults are over.
+// settleMax limits how long purchases in progress may take to finish after the last fault.
 const settleMax = 2 * time.Minute
 
-// settle ends the crowd in order.
+// settle stops the crowd gracefully, and aborts it after settleMax.
 func (d *deployment) settle() error {
-	timer := time.AfterFunc(settleMax, d.cutOff)
+	timer := time.AfterFunc(settleMax, d.cancelCrowd)
 	defer timer.Stop()
 	d.crowd.finish()
 	if !timer.Stop() {
-		return fmt.Errorf("what buyers had begun has not ended within %v", settleMax)
+		return fmt.Errorf("purchases in progress did not finish within %v", settleMax)
 	}
 	return nil
 }
 
-// stopCrowd ends the crowd without waiting for its purchases.
+// stopCrowd aborts the crowd's calls and waits for its buyers to exit.
 func (d *deployment) stopCrowd() {
-	if d.cutOff != nil {
-		d.cutOff()
+	if d.cancelCrowd != nil {
+		d.cancelCrowd()
 	}
 	if d.crowd != nil {
 		d.crowd.running.Wait()
 	}
 }
 
-// close takes everything down.
+// close stops all processes of the deployment and removes its files.
 func (d *deployment) close() error {
 	var errs []error
 	d.stopCrowd()
@@ -274,8 +274,8 @@ func (d *deployment) close() error {
 	if d.disk != nil {
 		errs = append(errs, d.disk.close())
 	}
-	if d.spaces != nil {
-		errs = append(errs, d.spaces.close())
+	if d.namespaces != nil {
+		errs = append(errs, d.namespaces.close())
 	}
 	return errors.Join(append(errs, os.RemoveAll(d.dir))...)
 }
@@ -288,13 +288,13 @@ func (d *deployment) dsn() string {
 	return d.demo.DSN()
 }
 
-// ready waits until all nodes say that they are.
+// ready waits up to a minute for all nodes to report that they are ready.
 func (d *deployment) ready(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
 	for i := range d.demo.Nodes() {
 		if err := d.demo.WaitNode(ctx, i); err != nil {
-			return fmt.Errorf("node %d is not ready again: %w", i+1, err)
+			return fmt.Errorf("node %d did not become ready: %w", i+1, err)
 		}
 	}
 	return nil

@@ -8,11 +8,10 @@ import (
 	"path/filepath"
 )
 
-// disk is a small file system of its own for Postgres, in memory, that can be filled to the last byte. It needs the
-// right to mount.
+// disk is a small tmpfs for Postgres that a fault can fill completely. Creating it requires permission to mount.
 type disk struct{ dir string }
 
-// diskSize holds a run's rows and log; what is free is taken away by the fault itself.
+// diskSize is large enough for a run's data and WAL.
 const diskSize = "3g"
 
 func newDisk() (*disk, error) {
@@ -20,17 +19,17 @@ func newDisk() (*disk, error) {
 	if err != nil {
 		return nil, err
 	}
-	//nolint:noctx // at once
+	//nolint:noctx // returns immediately
 	if out, err := exec.Command("mount", "-t", "tmpfs", "-o", "size="+diskSize+",mode=0711", "ticketrush-chaos",
 		dir).CombinedOutput(); err != nil {
-		return nil, errors.Join(fmt.Errorf("%w: mount a small disk: %w: %s", errNotHere, err, out), os.Remove(dir))
+		return nil, errors.Join(fmt.Errorf("%w: mount a small disk: %w: %s", errUnsupported, err, out), os.Remove(dir))
 	}
 	return &disk{dir: dir}, nil
 }
 
 func (d *disk) path(name string) string { return filepath.Join(d.dir, name) }
 
-// fill takes all space that is left.
+// fill uses up all free space with a ballast file.
 func (d *disk) fill() error {
 	f, err := os.Create(d.path("ballast"))
 	if err != nil {
@@ -46,11 +45,11 @@ func (d *disk) fill() error {
 	return nil
 }
 
-// relieve frees the space again.
-func (d *disk) relieve() error { return os.Remove(d.path("ballast")) }
+// free removes the ballast file.
+func (d *disk) free() error { return os.Remove(d.path("ballast")) }
 
 func (d *disk) close() error {
-	if out, err := exec.Command("umount", d.dir).CombinedOutput(); err != nil { //nolint:noctx // at once
+	if out, err := exec.Command("umount", d.dir).CombinedOutput(); err != nil { //nolint:noctx // returns immediately
 		return fmt.Errorf("umount %s: %w: %s", d.dir, err, out)
 	}
 	return os.Remove(d.dir)

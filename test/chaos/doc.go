@@ -1,18 +1,17 @@
-// Package chaos breaks a real deployment while a crowd buys from it, and proves afterwards that every promise was kept.
+// Package chaos injects faults into a real deployment under load, and then verifies its guarantees.
 //
-//	crowd ──► Caddy ──► node 1..3 ──► Postgres      faults: kill, pause, hand-off, restarts, cuts at every byte,
-//	  └──────────────────┘  (also straight)          networks in two, a full disk, a clock that jumps
+//	crowd ──► Caddy ──► node 1..3 ──► Postgres      faults: kill, pause, handover, restarts, cut connections,
+//	  └──────────────────┘  (also directly)          network partitions, a full disk, failovers
 //	  │
-//	  history ──► porcupine, seat by seat · reconcile · gap meters ──► a table, and exit code 1 when one line does not hold
+//	  history ──► porcupine, seat by seat · reconcile · gap meters ──► a report; exit code 1 after a violation
 //
-// Package demo starts the real programs: stockd, Caddy with the module, Postgres. Clients follow the API's rules
-// (package client/shop): the same Idempotency-Key until there is an answer, Retry-After, another node when one does not
-// answer.
+// Package demo starts the real programs: stockd, Caddy with the module, and Postgres. Clients (package client/shop)
+// follow the API's rules: they retry with the same Idempotency-Key, honour Retry-After, and fail over to another node.
 //
-// The failover faults bring their own Postgres servers (package pgtest). Those that lose commits must end in a halt and
+// The failover faults start their own Postgres servers (package pgtest). Those that lose commits must cause a halt, and
 // are followed by the recovery runbook. After all faults, every ticket that a buyer received is scanned at a gate.
 //
-// All figures are what those clients see. The gap of a segment is the longest time in which clients asked for something
-// of it and none got an answer. The history has all operations; it must fit seats that are free, held by one hold, or
-// sold by it.
+// All figures are measured at the clients. A segment's gap is the longest period in which it had requests in flight and
+// none succeeded. The history of each seat must be linearizable against a model in which the seat is free, held by one
+// hold, or sold through that hold.
 package chaos

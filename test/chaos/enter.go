@@ -12,15 +12,15 @@ import (
 // demoRoom is the room of the demo's Caddyfile.
 const demoRoom = "demo"
 
-// enterMax bounds how long the line may take in which nobody else stands.
+// enterMax limits the wait for admission to a room with an empty queue.
 const enterMax = 30 * time.Second
 
-// newGuest returns a visitor of the edge's room.
+// newGuest returns a client for a new visitor of the edge's room.
 func (d *deployment) newGuest() *shop.Client {
-	return shop.New(shop.Options{URL: d.demo.URL(), Timeout: 10 * time.Second, Retry: persist})
+	return shop.New(shop.Options{URL: d.demo.URL(), Timeout: 10 * time.Second, Retry: retryForever})
 }
 
-// enter goes through the room, past the others with an access code, and returns the pass.
+// enter waits for admission to the room and returns the pass. It first redeems the access code, if there is one.
 func enter(ctx context.Context, guest *shop.Client, code string) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, enterMax)
 	defer cancel()
@@ -32,29 +32,29 @@ func enter(ctx context.Context, guest *shop.Client, code string) (string, error)
 	if err := guest.Enter(ctx, demoRoom, nil); err != nil {
 		return "", err
 	}
-	at, _, err := guest.Claim(ctx, demoRoom) // once more: the same pass
+	at, _, err := guest.Claim(ctx, demoRoom) // a repeated claim returns the same pass
 	if err == nil && at.Pass == "" {
-		err = errors.New("the room let us in and gave no pass")
+		err = errors.New("the room admitted the visitor without a pass")
 	}
 	return at.Pass, err
 }
 
-// passLife is after how long a new pass is fetched; it lives for ten minutes.
-const passLife = 5 * time.Minute
+// passRefreshEvery is half of a pass's ten-minute TTL.
+const passRefreshEvery = 5 * time.Minute
 
-// keepPass fetches a first pass for all buyers of a wire, and new ones until ctx ends.
-func (d *deployment) keepPass(ctx context.Context, w *wire) error {
+// keepPass fetches a pass that all buyers of an endpoint share, and replaces it periodically until ctx is done.
+func (d *deployment) keepPass(ctx context.Context, w *endpoint) error {
 	text, err := enter(ctx, d.newGuest(), "")
 	if err != nil {
 		return fmt.Errorf("enter the room: %w", err)
 	}
 	w.pass.Store(&text)
 	go func() {
-		for shop.Sleep(ctx, passLife) == nil {
+		for shop.Sleep(ctx, passRefreshEvery) == nil {
 			if text, err := enter(ctx, d.newGuest(), ""); err == nil {
 				w.pass.Store(&text)
 			} else if ctx.Err() == nil {
-				w.book.failed("the room gave no new pass: %v", err)
+				w.tally.failed("refresh the pass: %v", err)
 			}
 		}
 	}()

@@ -14,8 +14,8 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// The house: sections of one segment each, so that there are many partitions to watch, and a standing area. The
-// matinee, which is cancelled, has fewer.
+// The venue has a standing area and many sections of one segment each, so that the load covers many partitions. The
+// matinee, which gets cancelled, has fewer sections.
 const (
 	sections        = 64
 	matineeSections = 4
@@ -27,8 +27,8 @@ const (
 	matineeSlug     = "matinee"
 )
 
-// house is the seat map of some sections.
-func house(name string, sections int) *chart.Chart {
+// newChart returns a seating chart with the given number of sections and a standing area.
+func newChart(name string, sections int) *chart.Chart {
 	c := &chart.Chart{
 		Format: chart.Format, Name: name, Width: 2000, Height: 2000, Focal: chart.Point{X: 1000, Y: 0},
 		Categories: []chart.Category{{Name: "A", Color: "#336699"}},
@@ -50,16 +50,16 @@ func house(name string, sections int) *chart.Chart {
 	return c
 }
 
-// putOnSale imports the houses and opens the events, as ops would. They have no room: what is hurt here is behind the
-// room.
+// putOnSale imports the charts and opens both events through the API. They require no waiting room, because the faults
+// target the inventory.
 func putOnSale(ctx context.Context, place demo.Place) error {
 	ops := shop.New(shop.Options{URL: place.API, Key: place.APIKey})
-	return errors.Join(opens(ctx, ops, place.Event, house("Chaos", sections)),
-		opens(ctx, ops, matineeSlug, house("Matinee", matineeSections)))
+	return errors.Join(openEvent(ctx, ops, place.Event, newChart("Chaos", sections)),
+		openEvent(ctx, ops, matineeSlug, newChart("Matinee", matineeSections)))
 }
 
-// opens puts an event on sale whose buyers may give their seats back.
-func opens(ctx context.Context, ops *shop.Client, slug string, c *chart.Chart) error {
+// openEvent imports a chart and opens an event that allows refunds.
+func openEvent(ctx context.Context, ops *shop.Client, slug string, c *chart.Chart) error {
 	text, err := json.Marshal(c)
 	if err != nil {
 		return err
@@ -77,22 +77,22 @@ func opens(ctx context.Context, ops *shop.Client, slug string, c *chart.Chart) e
 	return err
 }
 
-// places are the seats of the house as buyers know them: their labels by segment, and where each label is.
-type places struct {
+// seatIndex maps between the seat labels that buyers use and the ledger's segments and seat IDs.
+type seatIndex struct {
 	segments map[int][]string
 	at       map[string]int64 // label → the ledger's seat id
-	standing int              // the area's home
+	standing int              // the area's primary segment
 }
 
-func readPlaces(ctx context.Context, w *wire) (*places, error) {
+func readSeatIndex(ctx context.Context, w *endpoint) (*seatIndex, error) {
 	var m shop.SeatMap
-	if err := w.ask(ctx, 0, func(c *shop.Client) (err error) {
+	if err := w.call(ctx, 0, func(c *shop.Client) (err error) {
 		m, err = c.Map(ctx, eventSlug)
 		return err
 	}); err != nil {
 		return nil, err
 	}
-	p := &places{segments: map[int][]string{}, at: map[string]int64{}}
+	p := &seatIndex{segments: map[int][]string{}, at: map[string]int64{}}
 	for _, s := range m.Segments {
 		for i, seat := range s.Seats {
 			p.segments[s.No] = append(p.segments[s.No], seat.ID)
@@ -105,13 +105,13 @@ func readPlaces(ctx context.Context, w *wire) (*places, error) {
 	return p, nil
 }
 
-// seatID is the ledger's id of a seat, or of a unit of the area, whose segments, the home first, take turns with the
-// numbers that people see.
-func (p *places) seatID(label string, shares []stock.SegmentNo) int64 {
+// seatID returns the ledger's ID for the label of a seat or an area unit. Unit numbers are assigned round-robin to the
+// area's shards, which shares lists with the primary first.
+func (p *seatIndex) seatID(label string, shares []stock.SegmentNo) int64 {
 	if id, ok := p.at[label]; ok {
 		return id
 	}
 	unit, k := 0, len(shares)
-	_, _ = fmt.Sscanf(label, standing+" %d", &unit) // our own label
+	_, _ = fmt.Sscanf(label, standing+" %d", &unit) // the label format is known
 	return int64(stock.NewSeatID(shares[(unit-1)%k], int32((unit-1)/k+1)))
 }

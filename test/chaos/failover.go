@@ -33,13 +33,14 @@ func failoverFaults() []Fault {
 }
 
 const (
-	// resumeMax is how long the harness waits for sales to resume or to halt. It only ends runs that would hang.
+	// resumeMax is how long the harness waits for sales to resume or to halt. It is a guard against hangs, not a bound
+	// under test.
 	resumeMax = 90 * time.Second
-	// outageMax bounds how long a deployment is without a primary, or halted.
+	// outageMax limits how long a deployment may be halted or without a primary.
 	outageMax = 3 * time.Minute
 	// stallFor is longer than the deadline of any request, so that the nodes give up on commits that are waiting.
 	stallFor = 16 * time.Second
-	// nameLag is how long the name keeps pointing to the old primary after a switchover.
+	// nameLag is how long the simulated DNS name keeps pointing to the old primary after a switchover.
 	nameLag = 4 * time.Second
 )
 
@@ -73,7 +74,8 @@ func (d *deployment) failOver(ctx context.Context, begin time.Time, fail func() 
 	return took, s.spare.Rebuild(ctx, s.primary, s.standby)
 }
 
-// switchOver brings the old primary back before the name moves, so that nodes reconnect to a read-only server.
+// switchOver restarts the old primary as a standby before the DNS name moves, so that nodes reconnect to a read-only
+// server.
 func switchOver(ctx context.Context, d *deployment) (time.Duration, error) {
 	s, begin := d.servers, time.Now()
 	if err := s.primary.Stop(); err != nil {
@@ -208,7 +210,7 @@ func (d *deployment) awaitSales(ctx context.Context, since time.Time) error {
 // buyerAt returns an extra buyer that calls only one node, and does not wait for the crowd's rate limit.
 func (d *deployment) buyerAt(node int) *buyer {
 	ops := d.ops()
-	w := &wire{name: ops.name, gaps: ops.gaps, book: ops.book, pace: &pace{}, outage: ops.outage,
+	w := &endpoint{name: ops.name, gaps: ops.gaps, tally: ops.tally, pace: &rateLimiter{}, outage: ops.outage,
 		options: shop.Options{URL: d.demo.Ready().API[node], Timeout: ops.options.Timeout}}
-	return &buyer{crowd: d.crowd, wire: w, dice: rand.New(rand.NewPCG(uint64(node), 9))}
+	return &buyer{crowd: d.crowd, endpoint: w, rng: rand.New(rand.NewPCG(uint64(node), 9))}
 }

@@ -10,18 +10,18 @@ import (
 	"ticketrush/client/shop"
 )
 
-// need is what a fault wants of its deployment. Faults of the same need share one.
-type need int
+// requirement is the infrastructure that a fault needs. Faults with the same requirement share a deployment.
+type requirement int
 
 const (
-	needNothing need = iota
+	needNothing requirement = iota
 	needEdge
 	needProxies
-	needSpaces
+	needNamespaces
 	needSmallDisk
 	needBefore
 	needSynchronous // a primary with a synchronous standby, and a third server
-	needMovable     // a server that nodes reach through a name
+	needMovable     // a server behind a simulated DNS name
 	needPatroni
 	// Each of the remaining faults loses commits, and has a deployment of its own.
 	needLagging
@@ -31,31 +31,30 @@ const (
 )
 
 // lossy reports whether the ledger loses acknowledged commits.
-func (n need) lossy() bool { return n >= needLagging }
+func (n requirement) lossy() bool { return n >= needLagging }
 
-// failsOver reports whether the deployment brings its own Postgres servers.
-func (n need) failsOver() bool { return n >= needSynchronous }
+// failsOver reports whether the deployment starts its own Postgres servers.
+func (n requirement) failsOver() bool { return n >= needSynchronous }
 
-// errNotHere wraps why a fault cannot be made on this machine.
-var errNotHere = errors.New("this machine does not let it be made")
+// errUnsupported is wrapped by errors that explain why a fault is skipped on this machine.
+var errUnsupported = errors.New("not supported on this machine")
 
-// Fault is something that goes wrong.
+// Fault is a failure or operational change that is injected into a deployment.
 type Fault struct {
 	Name  string
 	About string
-	// bound is the longest gap that is allowed, beside what run says that the fault itself took; nodes says that it holds
-	// for clients that go straight to the nodes, too. Where it is false, those wait for their own time limit.
+	// bound is the longest allowed gap at the edge, in addition to the outage that run returns. If nodes is set, it also
+	// applies to clients that call the nodes directly; otherwise their gap depends on their own timeout.
 	bound time.Duration
 	nodes bool
-	// gentle is whether it is made at a moderate load.
+	// gentle selects the lower load of Options.Gentle.
 	gentle bool
-	needs  need
-	// run makes the fault and undoes it. took is the part of the gap that is the fault's own, as the time in which
-	// Postgres was down.
+	needs  requirement
+	// run injects the fault and reverts it. took is the unavoidable part of the gap, such as the downtime of Postgres.
 	run func(ctx context.Context, d *deployment) (took time.Duration, err error)
 }
 
-// The bounds that ticketrush promises.
+// The longest gaps that ticketrush is designed to have.
 const (
 	boundPlanned  = 150 * time.Millisecond
 	boundRestart  = 500 * time.Millisecond
@@ -64,10 +63,10 @@ const (
 	boundFailover = 10 * time.Second
 )
 
-// takeOverWait is how long a node stays away, so that the others must take its stock over.
+// takeOverWait is how long a node stays down. It is long enough to force a takeover of its partitions.
 const takeOverWait = 5 * time.Second
 
-// Faults are all of them, in the order in which they are made.
+// Faults returns all faults.
 func Faults() []Fault {
 	return slices.Concat(nodeFaults(), failoverFaults(), patroniFaults(), lossFaults())
 }
@@ -87,7 +86,7 @@ func nodeFaults() []Fault {
 		{Name: "pause", About: "SIGSTOP of a node for 5 s, longer than its session, then SIGCONT",
 			bound: boundTakeOver, run: pause},
 		{Name: "pg-restart", About: "immediate restart of Postgres", bound: boundLedger, nodes: true, run: postgresRestart},
-		{Name: "pg-away", About: "Postgres killed and away for 5 s", bound: boundLedger, nodes: true, run: postgresAway},
+		{Name: "pg-away", About: "Postgres killed and away for 5 s", bound: boundLedger, nodes: true, run: postgresOutage},
 		{Name: "cut-bytes", About: "the connection to Postgres cut after each byte of a flush and of its answer",
 			bound: boundRestart, nodes: true, gentle: true, needs: needProxies, run: cutBytes},
 		{Name: "cut-db", About: "one node cut from Postgres without a word, for 6 s", bound: boundTakeOver,
@@ -95,11 +94,11 @@ func nodeFaults() []Fault {
 		{Name: "cut-db-answers", About: "one node does not hear Postgres for 6 s, Postgres hears it", bound: boundTakeOver,
 			needs: needProxies, run: cutDatabase(toClient)},
 		{Name: "cut-db-refused", About: "one node's connections to Postgres are reset and refused for 6 s",
-			bound: boundTakeOver, needs: needProxies, run: refuseDatabase},
+			bound: boundTakeOver, needs: needProxies, run: rejectDatabase},
 		{Name: "cut-peers", About: "one node cut from the others for 8 s, both ways, without a word", bound: boundTakeOver,
-			needs: needSpaces, run: cutPeers(true)},
+			needs: needNamespaces, run: cutPeers(true)},
 		{Name: "cut-one-way", About: "one node not heard by the others for 8 s", bound: boundTakeOver,
-			needs: needSpaces, run: cutPeers(false)},
+			needs: needNamespaces, run: cutPeers(false)},
 		{Name: "upgrade", About: "nodes of the version before, changed one by one, one of them back and again",
 			bound: boundPlanned, nodes: true, gentle: true, needs: needBefore, run: upgrade},
 		{Name: "disk-full", About: "the ledger's disk full for 5 s", bound: boundLedger, needs: needSmallDisk,
@@ -107,7 +106,8 @@ func nodeFaults() []Fault {
 	}
 }
 
-// victim is the node that is hurt: not the first, which the edge asks first for its routes.
+// victim is the index of the node that faults target. It is not the first node, which the edge queries first for
+// routes.
 const victim = 1
 
 func kill(ctx context.Context, d *deployment) (time.Duration, error) {
@@ -135,11 +135,11 @@ func handoff(ctx context.Context, d *deployment) (time.Duration, error) {
 		return 0, err
 	}
 	err := shop.Sleep(ctx, 2*time.Second)
-	d.freeze() // what its coming back takes is not the leaving's
+	d.freeze() // exclude the restart from the measurement
 	return 0, errors.Join(err, d.demo.StartNode(victim))
 }
 
-// join has a node come, which takes its share, a few partitions at a time.
+// join measures the rebalancing of partitions to a node that joins the cluster.
 func join(ctx context.Context, d *deployment) (time.Duration, error) {
 	if err := d.demo.StopNode(victim); err != nil {
 		return 0, err
@@ -147,7 +147,7 @@ func join(ctx context.Context, d *deployment) (time.Duration, error) {
 	if err := shop.Sleep(ctx, time.Second); err != nil {
 		return 0, err
 	}
-	d.reset() // what its leaving took is not the coming's
+	d.reset() // exclude the shutdown from the measurement
 	if err := d.demo.StartNode(victim); err != nil {
 		return 0, err
 	}
@@ -157,8 +157,7 @@ func join(ctx context.Context, d *deployment) (time.Duration, error) {
 	return 0, shop.Sleep(ctx, joinWait)
 }
 
-// joinWait is how long the partitions take that come to a node for balance: they wait for the members to be the same
-// for some seconds.
+// joinWait allows for rebalancing, which starts only after membership has been stable for a few seconds.
 const joinWait = 8 * time.Second
 
 func rolling(ctx context.Context, d *deployment) (time.Duration, error) {
@@ -170,8 +169,8 @@ func rolling(ctx context.Context, d *deployment) (time.Duration, error) {
 	return 0, nil
 }
 
-// upgrade changes the program of the nodes while they sell. The ledger has the new schema from the start, as after
-// `stockd migrate`.
+// upgrade performs a rolling upgrade under load, with one rollback. The ledger has the new schema from the start, as
+// after `stockd migrate`.
 func upgrade(ctx context.Context, d *deployment) (time.Duration, error) {
 	for _, step := range []struct {
 		node int
@@ -183,7 +182,7 @@ func upgrade(ctx context.Context, d *deployment) (time.Duration, error) {
 		}
 	}
 	d.freeze()
-	for i := range nodes { // for the next time
+	for i := range nodes { // downgrade for the next round
 		d.before[i] = true
 		if err := d.demo.ChangeNode(ctx, i); err != nil {
 			return 0, err
@@ -208,7 +207,7 @@ func postgresRestart(ctx context.Context, d *deployment) (time.Duration, error) 
 	return time.Since(begin), shop.Sleep(ctx, 2*time.Second)
 }
 
-func postgresAway(ctx context.Context, d *deployment) (time.Duration, error) {
+func postgresOutage(ctx context.Context, d *deployment) (time.Duration, error) {
 	begin := time.Now()
 	if err := d.demo.Postgres().Kill(); err != nil {
 		return 0, err
@@ -220,8 +219,8 @@ func postgresAway(ctx context.Context, d *deployment) (time.Duration, error) {
 	return time.Since(begin), shop.Sleep(ctx, 2*time.Second)
 }
 
-// cutDatabase holds back what goes between a node and Postgres.
-func cutDatabase(ways ...way) func(context.Context, *deployment) (time.Duration, error) {
+// cutDatabase returns a fault that stalls the traffic between a node and Postgres in the given directions.
+func cutDatabase(ways ...direction) func(context.Context, *deployment) (time.Duration, error) {
 	return func(ctx context.Context, d *deployment) (time.Duration, error) {
 		d.proxies[victim].silence(ways...)
 		err := shop.Sleep(ctx, 6*time.Second)
@@ -230,23 +229,23 @@ func cutDatabase(ways ...way) func(context.Context, *deployment) (time.Duration,
 	}
 }
 
-func refuseDatabase(ctx context.Context, d *deployment) (time.Duration, error) {
+func rejectDatabase(ctx context.Context, d *deployment) (time.Duration, error) {
 	d.proxies[victim].reject()
 	err := shop.Sleep(ctx, 6*time.Second)
 	d.proxies[victim].heal()
 	return 0, errors.Join(err, shop.Sleep(ctx, 2*time.Second))
 }
 
-// cutPeers loses what a node sends to the others, and with both also what they send to it.
+// cutPeers returns a fault that drops a node's packets to its peers and, if both is set, their packets to it.
 func cutPeers(both bool) func(context.Context, *deployment) (time.Duration, error) {
 	return func(ctx context.Context, d *deployment) (_ time.Duration, err error) {
 		for other := range d.demo.Nodes() {
 			if other == victim {
 				continue
 			}
-			err = errors.Join(err, d.spaces.drop(ctx, victim, other))
+			err = errors.Join(err, d.namespaces.drop(ctx, victim, other))
 			if both {
-				err = errors.Join(err, d.spaces.drop(ctx, other, victim))
+				err = errors.Join(err, d.namespaces.drop(ctx, other, victim))
 			}
 		}
 		err = errors.Join(err, shop.Sleep(ctx, 8*time.Second))
@@ -255,24 +254,24 @@ func cutPeers(both bool) func(context.Context, *deployment) (time.Duration, erro
 			if other == victim {
 				continue
 			}
-			err = errors.Join(err, d.spaces.restore(late, victim, other))
+			err = errors.Join(err, d.namespaces.restore(late, victim, other))
 			if both {
-				err = errors.Join(err, d.spaces.restore(late, other, victim))
+				err = errors.Join(err, d.namespaces.restore(late, other, victim))
 			}
 		}
 		return 0, errors.Join(err, shop.Sleep(ctx, 6*time.Second))
 	}
 }
 
-// diskFull takes all space of the ledger's disk. Postgres may refuse, or stop: then it is started again when there is
-// space.
+// diskFull fills the ledger's disk for five seconds. Postgres may reject writes or shut down; if it shuts down, it is
+// restarted once space is available.
 func diskFull(ctx context.Context, d *deployment) (time.Duration, error) {
 	if err := d.disk.fill(); err != nil {
 		return 0, err
 	}
 	begin := time.Now()
 	err := shop.Sleep(ctx, 5*time.Second)
-	if err := errors.Join(err, d.disk.relieve()); err != nil {
+	if err := errors.Join(err, d.disk.free()); err != nil {
 		return 0, err
 	}
 	late := context.WithoutCancel(ctx)

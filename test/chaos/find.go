@@ -12,8 +12,9 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// find reads in the ledger what became of each seat that anybody touched, as the last operation of its history.
-func (d *deployment) find(ctx context.Context, db *ledger.DB, r *Report) error {
+// readFinalSeats reads the final state of every seat in the history from the ledger, and appends it as the seat's last
+// operation.
+func (d *deployment) readFinalSeats(ctx context.Context, db *ledger.DB, r *Report) error {
 	parts := make([]stock.PartitionID, stock.Partitions)
 	for i := range parts {
 		parts[i] = stock.PartitionID(i)
@@ -28,7 +29,7 @@ func (d *deployment) find(ctx context.Context, db *ledger.DB, r *Report) error {
 	if err != nil {
 		return fmt.Errorf("read the events: %w", err)
 	}
-	event := events[slices.IndexFunc(events, func(e ledger.Event) bool { return e.Slug == eventSlug })] // ours
+	event := events[slices.IndexFunc(events, func(e ledger.Event) bool { return e.Slug == eventSlug })] // always exists
 	rows := map[int64]stock.SeatRow{}
 	for _, s := range loaded {
 		if s.Event != event.ID {
@@ -40,25 +41,25 @@ func (d *deployment) find(ctx context.Context, db *ledger.DB, r *Report) error {
 	}
 	var shares []stock.SegmentNo
 	for _, s := range event.Segments {
-		if int(s.Home) == d.crowd.places.standing {
+		if int(s.Home) == d.crowd.seats.standing {
 			shares = append(shares, s.Segment)
 		}
 	}
-	untold := map[uuid.UUID]bool{}
+	unacknowledged := map[uuid.UUID]bool{}
 	for _, label := range d.history.labels() {
-		row := rows[d.crowd.places.seatID(label, shares)]
+		row := rows[d.crowd.seats.seatID(label, shares)]
 		found := seat{}
 		switch row.State {
 		case stock.Held:
-			if !d.history.knows(row.Hold) { // for everybody the seat is free until it ends
-				untold[row.Hold] = true
+			if !d.history.knows(row.Hold) { // no client knows of this hold, so the model treats the seat as free
+				unacknowledged[row.Hold] = true
 				break
 			}
 			found = seat{stateHeld, row.Hold}
 		case stock.Sold:
 			found = seat{stateSold, row.Hold}
 		case stock.Paying:
-			r.Wrong = append(r.Wrong, fmt.Sprintf("seat %s is still being paid when nothing is under way", label))
+			r.Wrong = append(r.Wrong, fmt.Sprintf("seat %s is still pinned although the deployment is idle", label))
 			continue
 		}
 		if found.state == stateSold {
@@ -66,13 +67,14 @@ func (d *deployment) find(ctx context.Context, db *ledger.DB, r *Report) error {
 		}
 		d.history.add([]string{label}, op{verb: verbFind, find: found}, from, to)
 	}
-	// A refusal is not stored under its key. A cut network or a frozen node may keep a copy of the request, and carry it
-	// out after the client was refused elsewhere. If the seats are free then, there is a hold that no client knows of,
-	// until it expires. So is one for an order that was paid late, which ended before the seats were the order's.
-	r.Untold += len(untold)
-	if may := d.book.count(lateRefusal) + d.crowd.money.Refunds.Late; len(untold) > may {
-		r.Wrong = append(r.Wrong, fmt.Sprintf("%d holds are in the ledger that nobody was told of, and only %d requests "+
-			"were refused after they had been sent more than once, or paid late", len(untold), may))
+	// Rejections are not stored under their idempotency key. A partitioned or frozen node may therefore execute a
+	// duplicate after the client was rejected elsewhere, creating a hold that no client knows of. A late payment can leave
+	// such a hold too, if its order ends before adopting it.
+	r.Untold += len(unacknowledged)
+	if may := d.tally.count(rejectedAfterRetry) + d.crowd.refunds.Refunds.Late; len(unacknowledged) > may {
+		r.Wrong = append(r.Wrong, fmt.Sprintf("the ledger has %d unacknowledged holds, but only %d requests "+
+			"were rejected after a retry or paid late",
+			len(unacknowledged), may))
 	}
 	return nil
 }

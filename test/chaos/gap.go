@@ -6,35 +6,35 @@ import (
 	"time"
 )
 
-// gaps measures, for each segment, the longest time in which somebody was asking and nobody got an answer. Only an
-// answer that is a committed promise counts; a refusal does not end a gap.
+// gaps measures, for each segment, the longest period in which requests were in flight and none succeeded. A rejection
+// does not count as a success.
 type gaps struct {
-	mu       sync.Mutex // guards what follows
-	segments map[int]*asked
+	mu       sync.Mutex // guards the fields below
+	segments map[int]*segmentGap
 }
 
-// asked is one segment: how many ask, and since when without an answer.
-type asked struct {
-	asking int
-	since  time.Time
-	worst  time.Duration
-	ended  time.Time // when the worst gap did
+// segmentGap tracks one segment's requests in flight, and its current and longest gap.
+type segmentGap struct {
+	inFlight int
+	since    time.Time
+	worst    time.Duration
+	ended    time.Time // end of the longest gap
 }
 
-func newGaps() *gaps { return &gaps{segments: map[int]*asked{}} }
+func newGaps() *gaps { return &gaps{segments: map[int]*segmentGap{}} }
 
 func (g *gaps) begin(segment int, now time.Time) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	a := g.segments[segment]
 	if a == nil {
-		a = &asked{}
+		a = &segmentGap{}
 		g.segments[segment] = a
 	}
-	if a.asking == 0 {
+	if a.inFlight == 0 {
 		a.since = now
 	}
-	a.asking++
+	a.inFlight++
 }
 
 func (g *gaps) end(segment int, answered bool, now time.Time) {
@@ -47,10 +47,10 @@ func (g *gaps) end(segment int, answered bool, now time.Time) {
 		}
 		a.since = now
 	}
-	a.asking--
+	a.inFlight--
 }
 
-// reset starts a new measurement. Calls under way count from now on.
+// reset starts a new measurement. Calls in flight are measured from now.
 func (g *gaps) reset(now time.Time) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -59,20 +59,20 @@ func (g *gaps) reset(now time.Time) {
 	}
 }
 
-// gap is a time in which somebody asked for something of a segment and nobody got an answer.
+// gap is a period in which a segment had requests in flight and none succeeded.
 type gap struct {
 	length  time.Duration
 	segment int
 	ended   time.Time
 }
 
-// String is the gap for people.
+// String formats the gap's length, segment and end time.
 func (g gap) String() string {
 	return fmt.Sprintf("%v (segment %d, until %s)", g.length.Round(time.Millisecond), g.segment,
 		g.ended.UTC().Format("15:04:05.000"))
 }
 
-// longest is the longest gap since the last reset. One that has not ended counts as far as it has come.
+// longest returns the longest gap since the last reset, including one that is still open.
 func (g *gaps) longest(now time.Time) (worst gap) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -80,7 +80,7 @@ func (g *gaps) longest(now time.Time) (worst gap) {
 		if a.worst > worst.length {
 			worst = gap{a.worst, no, a.ended}
 		}
-		if now := now.Sub(a.since); a.asking > 0 && now > worst.length {
+		if now := now.Sub(a.since); a.inFlight > 0 && now > worst.length {
 			worst = gap{now, no, a.since.Add(now)}
 		}
 	}

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-func TestGapIsTheTimeInWhichSomebodyAskedAndNobodyGotAnAnswer(t *testing.T) {
+func TestGapMeasuresLongestWaitForSuccess(t *testing.T) {
 	t.Parallel()
 	start := time.Now()
 	at := func(ms int) time.Time { return start.Add(time.Duration(ms) * time.Millisecond) }
@@ -19,16 +19,16 @@ func TestGapIsTheTimeInWhichSomebodyAskedAndNobodyGotAnAnswer(t *testing.T) {
 	want(g, 0, 0, 0)
 	g.begin(1, at(0))
 	g.begin(1, at(5))
-	g.end(1, true, at(10)) // 10 ms since the first asked
+	g.end(1, true, at(10)) // 10 ms after the first request
 	g.end(1, true, at(13))
-	want(g, 100, 10, 1) // nobody asks: no gap
+	want(g, 100, 10, 1) // idle time is not a gap
 	g.begin(2, at(100))
-	g.end(2, false, at(150)) // a refusal answers nothing, and nobody asks any more
+	g.end(2, false, at(150)) // rejected, with no other request in flight
 	want(g, 500, 10, 1)
 	g.begin(2, at(600))
 	g.begin(2, at(610))
 	g.end(2, false, at(620))
-	want(g, 650, 50, 2) // it has not ended yet
+	want(g, 650, 50, 2) // the gap is still open
 	g.end(2, true, at(660))
 	want(g, 900, 60, 2)
 	g.begin(3, at(900))

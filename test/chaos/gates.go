@@ -70,7 +70,7 @@ func (d *deployment) admit(ctx context.Context, seats []string) error {
 	return err
 }
 
-// violation reports the cases of a broken guarantee, if there are any.
+// violation adds a violated guarantee to the report, with examples, unless cases is empty.
 func (r *Report) violation(what string, cases []string) {
 	if len(cases) > 0 {
 		r.Wrong = append(r.Wrong, fmt.Sprintf("%d %s, such as %s", len(cases), what,
@@ -98,7 +98,8 @@ type verdict struct {
 	Colour string `json:"colour"`
 }
 
-// scanAtGate fetches a bundle and scans the tickets with `stockd gate check`. It returns which were green.
+// scanAtGate fetches a gate bundle, scans the tickets with `stockd gate check`, and reports for each whether it was
+// accepted (green).
 func (d *deployment) scanAtGate(ctx context.Context, tickets []receipt) (green []bool, err error) {
 	if _, err := d.command(ctx, "gate", "fetch", eventSlug); err != nil {
 		return nil, err
@@ -121,12 +122,14 @@ func (d *deployment) scanAtGate(ctx context.Context, tickets []receipt) (green [
 	return green, nil
 }
 
-// scanOnline checks the tickets in through the API, at another node with each call. It returns which were green.
+// scanOnline checks the tickets in through the API and reports for each whether it was accepted (green). Each call uses
+// the next node.
 func (d *deployment) scanOnline(ctx context.Context, tickets []receipt) ([]bool, error) {
 	const scanners = 8
-	options := d.buyerAt((victim + d.scans) % nodes).wire.options // faults restart the victim, which then forgets
+	// start at the victim, whose restart clears its memory
+	options := d.buyerAt((victim + d.scans) % nodes).endpoint.options
 	d.scans++
-	options.Key, options.Retry = d.demo.Ready().APIKey, persist
+	options.Key, options.Retry = d.demo.Ready().APIKey, retryForever
 	green, errs := make([]bool, len(tickets)), make([]error, scanners)
 	var running sync.WaitGroup
 	for n := range scanners {

@@ -13,23 +13,23 @@ import (
 	"github.com/google/uuid"
 )
 
-// verb is what an operation did to a seat.
+// verb is the kind of an operation on a seat.
 type verb uint8
 
 const (
-	verbHold   verb = iota + 1 // took it
-	verbKeep                   // an answer that is only true while the hold has the seat: extended, read, ordered
-	verbDrop                   // gave it back: released, or the order cancelled
-	verbSell                   // its order is paid
-	verbReturn                 // its line was refunded, or charged back: it goes on sale again
-	verbGone                   // an answer that is only true while the hold does not have the seat: no such hold, expired
-	verbFind                   // read in the ledger at the end, when nothing was under way
+	verbHold   verb = iota + 1 // the seat was held
+	verbKeep                   // a call that requires the hold succeeded: extend, order or pay
+	verbDrop                   // the hold was released or its order cancelled
+	verbSell                   // the order was paid
+	verbReturn                 // the seat was refunded or charged back
+	verbGone                   // the hold was reported as missing or expired
+	verbFind                   // the final state was read from the ledger
 )
 
 var verbNames = map[verb]string{verbHold: "hold", verbKeep: "keep", verbDrop: "drop", verbSell: "sell",
 	verbReturn: "return", verbGone: "gone", verbFind: "find"}
 
-// state of a seat.
+// state is the state of a seat in the model.
 type state uint8
 
 const (
@@ -40,22 +40,22 @@ const (
 
 var stateNames = map[state]string{stateFree: "free", stateHeld: "held", stateSold: "sold"}
 
-// seat is a seat's model: who has it. A sold seat stays with the hold that it was sold to.
+// seat is the model of one seat. A sold seat keeps the ID of the hold that it was sold through.
 type seat struct {
 	state state
-	hold  uuid.UUID // of stateHeld and stateSold
+	hold  uuid.UUID // set for stateHeld and stateSold
 }
 
 // op is an operation on a seat.
 type op struct {
 	verb verb
 	hold uuid.UUID
-	open bool // nobody knows whether it happened: the client gave up without an answer
-	find seat // what verbFind has read
+	open bool // the outcome is unknown, because no response arrived
+	find seat // the state that verbFind read
 }
 
-// step is what a seat may do: whether the operation can have happened in this state, and the next one. An open
-// operation can always have happened, or not have: it may take its turn after everything else, where nobody looks.
+// step reports whether o is legal in the state now, and returns the next state. A write with an unknown outcome is
+// always legal. It may also never have happened, which is modelled by linearizing it last.
 func step(now seat, o op) (bool, seat) {
 	mine := now.state != stateFree && now.hold == o.hold
 	held := mine && now.state == stateHeld
@@ -85,7 +85,7 @@ func change(from seat, may, open bool, to seat) (bool, seat) {
 	return open, from
 }
 
-// model is a seat as porcupine takes it. Histories are cut by seat before they are checked.
+// model is the porcupine model of one seat. Each seat's history is checked separately.
 var model = porcupine.Model{
 	Init:  func() any { return seat{} },
 	Step:  func(state, input, _ any) (bool, any) { return step(state.(seat), input.(op)) },
@@ -95,33 +95,33 @@ var model = porcupine.Model{
 	},
 }
 
-// String is the operation for people.
+// String formats the operation for a failure report.
 func (o op) String() string {
 	text := verbNames[o.verb] + " " + o.hold.String()
 	if o.verb == verbFind {
 		text = "find " + stateNames[o.find.state] + " " + o.find.hold.String()
 	}
 	if o.open {
-		text += " (no answer)"
+		text += " (no response)"
 	}
 	return text
 }
 
-// history has the crowd's calls and their answers.
+// history records the crowd's operations by seat, for the linearizability check.
 type history struct {
 	start time.Time
 
-	mu    sync.Mutex // guards what follows
-	seats map[string][]porcupine.Operation
-	told  map[uuid.UUID]bool // the holds that somebody was told of
-	count int
+	mu           sync.Mutex // guards the fields below
+	seats        map[string][]porcupine.Operation
+	acknowledged map[uuid.UUID]bool // holds that a client received
+	count        int
 }
 
 func newHistory() *history {
-	return &history{start: time.Now(), seats: map[string][]porcupine.Operation{}, told: map[uuid.UUID]bool{}}
+	return &history{start: time.Now(), seats: map[string][]porcupine.Operation{}, acknowledged: map[uuid.UUID]bool{}}
 }
 
-// add writes an operation down for each of its seats. An open one has no end.
+// add records an operation for each of its seats. An operation with an unknown outcome has no end time.
 func (h *history) add(seats []string, o op, from, to time.Time) {
 	call, back := from.Sub(h.start).Nanoseconds(), to.Sub(h.start).Nanoseconds()
 	if o.open {
@@ -130,7 +130,7 @@ func (h *history) add(seats []string, o op, from, to time.Time) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if o.verb == verbHold {
-		h.told[o.hold] = true
+		h.acknowledged[o.hold] = true
 	}
 	for _, s := range seats {
 		h.seats[s] = append(h.seats[s], porcupine.Operation{Input: o, Call: call, Return: back})
@@ -138,14 +138,14 @@ func (h *history) add(seats []string, o op, from, to time.Time) {
 	h.count++
 }
 
-// knows reports whether a client got the answer with this hold.
+// knows reports whether the hold was acknowledged to a client.
 func (h *history) knows(hold uuid.UUID) bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	return h.told[hold]
+	return h.acknowledged[hold]
 }
 
-// operations is how many were written down; seatsTouched how many seats they were about.
+// operations returns the number of recorded operations.
 func (h *history) operations() int {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -158,21 +158,20 @@ func (h *history) seatsTouched() int {
 	return len(h.seats)
 }
 
-// checkMax bounds the time for one seat, of which there are thousands. A seat that takes longer is reported as not
-// decided.
+// checkMax limits the time to check one seat's history. A timeout is reported as a failure.
 const checkMax = 20 * time.Second
 
-// wrongMax bounds the seats whose history is printed.
+// wrongMax limits the number of examples that a failure prints.
 const wrongMax = 5
 
-// check looks at every seat and tells those whose history cannot be explained.
+// check returns an error that lists the seats whose history is not linearizable.
 func (h *history) check() error {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	var wrong []string
 	for name, ops := range h.seats {
 		if result := porcupine.CheckOperationsTimeout(model, ops, checkMax); result != porcupine.Ok {
-			wrong = append(wrong, fmt.Sprintf("seat %s: %s\n%s", name, result, tell(ops)))
+			wrong = append(wrong, fmt.Sprintf("seat %s: %s\n%s", name, result, formatOps(ops)))
 		}
 	}
 	if len(wrong) == 0 {
@@ -183,16 +182,16 @@ func (h *history) check() error {
 	for _, w := range wrong[:min(len(wrong), wrongMax)] {
 		text += "\n" + w
 	}
-	return fmt.Errorf("%d seats have a history that no seat can have:%s", len(wrong), text)
+	return fmt.Errorf("%d seats have a history that is not linearizable:%s", len(wrong), text)
 }
 
-// tellMax bounds the operations of a seat that are printed: the last ones, which show a fault at the latest.
-const tellMax = 60
+// printedOpsMax limits a printed history to its last operations.
+const printedOpsMax = 60
 
-func tell(ops []porcupine.Operation) (text string) {
+func formatOps(ops []porcupine.Operation) (text string) {
 	ops = slices.Clone(ops)
 	slices.SortFunc(ops, func(a, b porcupine.Operation) int { return cmp.Compare(a.Call, b.Call) })
-	for _, o := range ops[max(0, len(ops)-tellMax):] {
+	for _, o := range ops[max(0, len(ops)-printedOpsMax):] {
 		end := "…"
 		if o.Return != math.MaxInt64 {
 			end = time.Duration(o.Return).Round(time.Microsecond).String()
@@ -202,8 +201,8 @@ func tell(ops []porcupine.Operation) (text string) {
 	return text
 }
 
-// again counts how often a seat was sold after it had been sold.
-func (h *history) again() (n int) {
+// resales returns the number of sales of seats that had been sold before.
+func (h *history) resales() (n int) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	for _, ops := range h.seats {
@@ -218,7 +217,7 @@ func (h *history) again() (n int) {
 	return n
 }
 
-// labels are the seats that anybody touched.
+// labels returns the labels of all seats in the history.
 func (h *history) labels() []string {
 	h.mu.Lock()
 	defer h.mu.Unlock()

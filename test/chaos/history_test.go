@@ -8,7 +8,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// line is one operation of a test's history: from and to in milliseconds, 0 for no answer.
+// line is one operation of a test history. Times are in milliseconds; to is 0 if no response arrived.
 type line struct {
 	from, to int
 	o        op
@@ -24,7 +24,7 @@ func historyOf(lines ...line) *history {
 	return h
 }
 
-func TestWrongHistoriesAreRefused(t *testing.T) {
+func TestCheckAcceptsOnlyLinearizableHistories(t *testing.T) {
 	t.Parallel()
 	a, b := uuid.New(), uuid.New()
 	hold := func(id uuid.UUID) op { return op{verb: verbHold, hold: id} }
@@ -42,12 +42,12 @@ func TestWrongHistoriesAreRefused(t *testing.T) {
 			{9, 9, find(stateHeld, b)}}, true},
 		"sold":                               {[]line{{1, 2, hold(a)}, {3, 4, sell(a)}, {9, 9, find(stateSold, a)}}, true},
 		"released and held at the same time": {[]line{{1, 2, hold(a)}, {3, 8, drop(a)}, {4, 7, hold(b)}}, true},
-		"a release without an answer happened": {[]line{{1, 2, hold(a)}, {3, 0, drop(a)}, {5, 6, hold(b)},
+		"unacknowledged release applied": {[]line{{1, 2, hold(a)}, {3, 0, drop(a)}, {5, 6, hold(b)},
 			{9, 9, find(stateHeld, b)}}, true},
-		"a release without an answer did not":   {[]line{{1, 2, hold(a)}, {3, 0, drop(a)}, {9, 9, find(stateHeld, a)}}, true},
-		"a hold without an answer":              {[]line{{1, 0, hold(a)}, {3, 4, hold(b)}, {9, 9, find(stateHeld, b)}}, true},
-		"a payment without an answer was taken": {[]line{{1, 2, hold(a)}, {3, 0, sell(a)}, {9, 9, find(stateSold, a)}}, true},
-		"gone after its release":                {[]line{{1, 2, hold(a)}, {3, 4, drop(a)}, {5, 6, gone(a)}}, true},
+		"unacknowledged release not applied": {[]line{{1, 2, hold(a)}, {3, 0, drop(a)}, {9, 9, find(stateHeld, a)}}, true},
+		"unacknowledged hold":                {[]line{{1, 0, hold(a)}, {3, 4, hold(b)}, {9, 9, find(stateHeld, b)}}, true},
+		"unacknowledged payment applied":     {[]line{{1, 2, hold(a)}, {3, 0, sell(a)}, {9, 9, find(stateSold, a)}}, true},
+		"gone after its release":             {[]line{{1, 2, hold(a)}, {3, 4, drop(a)}, {5, 6, gone(a)}}, true},
 		"returned and sold again": {[]line{{1, 2, hold(a)}, {3, 4, sell(a)}, {5, 20, back(a)}, {7, 8, hold(b)},
 			{9, 10, sell(b)}, {21, 21, find(stateSold, b)}}, true},
 		"returned": {[]line{{1, 2, hold(a)}, {3, 4, sell(a)}, {5, 8, back(a)},
@@ -64,18 +64,18 @@ func TestWrongHistoriesAreRefused(t *testing.T) {
 		"held twice at the same time": {[]line{{1, 5, hold(a)}, {2, 4, hold(b)}}, false},
 		"sold twice": {[]line{{1, 2, hold(a)}, {3, 4, sell(a)}, {5, 6, hold(b)}, {7, 8, sell(b)}},
 			false},
-		"sold to somebody else":        {[]line{{1, 2, hold(a)}, {3, 4, sell(b)}}, false},
+		"sold through another hold":    {[]line{{1, 2, hold(a)}, {3, 4, sell(b)}}, false},
 		"a lost hold":                  {[]line{{1, 2, hold(a)}, {9, 9, find(stateFree, uuid.Nil)}}, false},
 		"a lost hold that another has": {[]line{{1, 2, hold(a)}, {3, 0, hold(b)}, {9, 9, find(stateHeld, b)}}, false},
 		"a lost sale": {[]line{{1, 2, hold(a)}, {3, 4, sell(a)}, {9, 9, find(stateFree, uuid.Nil)}},
 			false},
 		"a sale that is only held":        {[]line{{1, 2, hold(a)}, {3, 4, sell(a)}, {9, 9, find(stateHeld, a)}}, false},
-		"told gone while it is held":      {[]line{{1, 2, hold(a)}, {3, 4, gone(a)}, {5, 6, keep(a)}}, false},
+		"reported gone while held":        {[]line{{1, 2, hold(a)}, {3, 4, gone(a)}, {5, 6, keep(a)}}, false},
 		"kept after its release":          {[]line{{1, 2, hold(a)}, {3, 4, drop(a)}, {5, 6, keep(a)}}, false},
-		"released, and held all the same": {[]line{{1, 2, hold(a)}, {3, 4, drop(a)}, {9, 9, find(stateHeld, a)}}, false},
-		"a hold that nobody made":         {[]line{{9, 9, find(stateHeld, a)}}, false},
-		"found before it was asked for":   {[]line{{1, 2, find(stateHeld, a)}, {3, 4, hold(a)}}, false},
-		"a release without an answer, kept on": {[]line{{1, 2, hold(a)}, {3, 0, drop(a)}, {4, 5, hold(b)}, {6, 7, keep(a)}},
+		"still held after its release":    {[]line{{1, 2, hold(a)}, {3, 4, drop(a)}, {9, 9, find(stateHeld, a)}}, false},
+		"a hold that was never requested": {[]line{{9, 9, find(stateHeld, a)}}, false},
+		"found before it was requested":   {[]line{{1, 2, find(stateHeld, a)}, {3, 4, hold(a)}}, false},
+		"kept after unacknowledged release": {[]line{{1, 2, hold(a)}, {3, 0, drop(a)}, {4, 5, hold(b)}, {6, 7, keep(a)}},
 			false},
 		"extended for another":   {[]line{{1, 2, hold(a)}, {3, 4, keep(b)}}, false},
 		"released by another":    {[]line{{1, 2, hold(a)}, {3, 4, drop(b)}}, false},
@@ -89,9 +89,9 @@ func TestWrongHistoriesAreRefused(t *testing.T) {
 	}
 }
 
-// TestHistoriesOfARealSeatAreExplained drives a seat that keeps the rules and writes down what overlapping clients see
-// of it.
-func TestHistoriesOfARealSeatAreExplained(t *testing.T) {
+// TestCheckAcceptsGeneratedValidHistories runs random operations on a correct seat, records them as overlapping calls,
+// and requires the check to pass.
+func TestCheckAcceptsGeneratedValidHistories(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
 		var lines []line
@@ -109,7 +109,7 @@ func TestHistoriesOfARealSeatAreExplained(t *testing.T) {
 				truth = next
 				lines = append(lines, line{now - rapid.IntRange(0, 3).Draw(t, "before"),
 					now + rapid.IntRange(0, 3).Draw(t, "after"), o})
-			case change && !answered: // the client gave up: it may have happened or not
+			case change && !answered: // no response: the write may or may not have happened
 				if may && rapid.Bool().Draw(t, "happened") {
 					truth = next
 				}

@@ -10,23 +10,23 @@ import (
 	"ticketrush/client/shop"
 )
 
-// changeKeys makes the next keys known and then current, as docs/operate/keys.md says: nodes restart one by one, and the
-// edge reloads. It does so twice: the nodes get the new files first, then the edge does.
+// changeKeys rotates the keys as described in docs/operate/keys.md, with a rolling restart of the nodes and a reload of
+// the edge. It rotates twice: once updating the nodes first, and once the edge.
 func changeKeys(ctx context.Context, d *deployment) (time.Duration, error) {
-	held, err := d.holdOn(ctx)
+	held, err := d.issueCredentials(ctx)
 	if err != nil {
 		return 0, err
 	}
 	arrivals, stop := context.WithCancel(ctx)
-	door := &door{last: time.Now()}
+	door := &admissionMeter{last: time.Now()}
 	var people sync.WaitGroup
-	for range arriving {
+	for range concurrentVisitors {
 		people.Go(func() { door.arrive(arrivals, d) })
 	}
 	defer func() {
 		stop()
 		people.Wait()
-		d.door = door
+		d.admissions = door
 	}()
 	restart := func() error { _, err := rolling(ctx, d); return err }
 	reload := func() error { return d.demo.ReloadEdge(ctx) }
@@ -44,45 +44,45 @@ func changeKeys(ctx context.Context, d *deployment) (time.Duration, error) {
 	return 0, nil
 }
 
-// arriving is how many visitors come to the room at a time.
-const arriving = 6
+// concurrentVisitors is the number of visitors that enter the room in parallel during a key rotation.
+const concurrentVisitors = 6
 
-// door counts who is let in at the edge's room, and for how long nobody is while somebody waits.
-type door struct {
-	mu      sync.Mutex // guards what follows
-	last    time.Time
-	let     int
-	longest time.Duration
+// admissionMeter counts admissions to the edge's room and records the longest interval between them.
+type admissionMeter struct {
+	mu       sync.Mutex // guards the fields below
+	last     time.Time
+	admitted int
+	longest  time.Duration
 }
 
-func (o *door) arrive(ctx context.Context, d *deployment) {
+func (o *admissionMeter) arrive(ctx context.Context, d *deployment) {
 	for ctx.Err() == nil {
 		g := d.newGuest()
 		if _, err := enter(ctx, g, ""); err != nil {
 			if ctx.Err() == nil {
-				d.book.failed("the room lets somebody wait for too long while keys change: %v", err)
+				d.tally.failed("a visitor was not admitted in time during the key rotation: %v", err)
 			}
 			continue
 		}
 		now := time.Now()
 		o.mu.Lock()
-		o.let++
+		o.admitted++
 		o.longest, o.last = max(o.longest, now.Sub(o.last)), now
 		o.mu.Unlock()
-		_ = g.Leave(ctx, demoRoom) // the slot is for the next one
+		_ = g.Leave(ctx, demoRoom) // free the slot for the next visitor
 	}
 }
 
-// kept is what people have in their hands while keys change.
-type kept struct {
+// credentials holds a pass, a place and an access code that must stay valid across a key rotation.
+type credentials struct {
 	inside, waiting *shop.Client
-	place           string // of who waits
+	place           string // the waiting visitor's ID
 	code            string
 }
 
-// holdOn gives one visitor a pass and one a place, and makes an access code.
-func (d *deployment) holdOn(ctx context.Context) (k *kept, err error) {
-	k = &kept{inside: d.newGuest(), waiting: d.newGuest()}
+// issueCredentials obtains a pass for one visitor, a place for another, and an access code.
+func (d *deployment) issueCredentials(ctx context.Context) (k *credentials, err error) {
+	k = &credentials{inside: d.newGuest(), waiting: d.newGuest()}
 	if _, err := enter(ctx, k.inside, ""); err != nil {
 		return nil, err
 	}
@@ -95,27 +95,27 @@ func (d *deployment) holdOn(ctx context.Context) (k *kept, err error) {
 	return k, err
 }
 
-// check sees whether all of it is still good, and whether somebody new is let in: an edge that takes the nodes for
-// foreign lets in nobody.
-func (k *kept) check(ctx context.Context, d *deployment) {
+// check verifies that the credentials are still valid and that a new visitor is admitted. An edge that cannot
+// authenticate with the nodes admits no visitors.
+func (k *credentials) check(ctx context.Context, d *deployment) {
 	if status, _, err := k.inside.Do(ctx, shop.Call{Method: http.MethodGet, Path: "/buy/"}); status != http.StatusOK {
-		d.book.failed("a pass from before the keys changed is answered %d %v", status, err)
+		d.tally.failed("a pass issued before the key rotation got status %d: %v", status, err)
 	}
 	if at, err := k.waiting.Place(ctx, demoRoom); err != nil || at.Tid != k.place {
-		d.book.failed("a place from before the keys changed was %s and is %s %v", k.place, at.Tid, err)
+		d.tally.failed("a place issued before the key rotation changed from %s to %s: %v", k.place, at.Tid, err)
 	}
 	if _, err := enter(ctx, d.newGuest(), k.code); err != nil {
-		d.book.failed("nobody comes in with an access code from before the keys changed: %v", err)
+		d.tally.failed("an access code issued before the key rotation no longer works: %v", err)
 	}
 }
 
-// accessCode makes one for many people at Caddy's admin socket.
+// accessCode creates a multi-use access code through Caddy's admin API.
 func (d *deployment) accessCode(ctx context.Context) (string, error) {
 	var made struct{ Codes []string }
 	_, _, err := d.demo.Caddy().Do(ctx, shop.Call{Method: http.MethodPost,
 		Path: "/waiting_room/rooms/" + demoRoom + "/codes", Body: map[string]int{"count": 1, "uses": 100}, Into: &made})
 	if err != nil || len(made.Codes) != 1 {
-		return "", fmt.Errorf("the room made no access code: %w", err)
+		return "", fmt.Errorf("create an access code: %w", err)
 	}
 	return made.Codes[0], nil
 }

@@ -27,9 +27,9 @@ func lossFaults() []Fault {
 
 // loss describes how a fault loses commits.
 type loss struct {
-	diverge func() error // commits after it will be lost
+	diverge func() error // later commits will be lost
 	reveal  func() error // lets nodes reach the ledger that lacks them, which is then d.servers.primary
-	fence   func() error // what the operator does before the recovery; may be nil
+	fence   func() error // the operator's step before the recovery; may be nil
 }
 
 func promoteLaggingStandby(ctx context.Context, d *deployment) (time.Duration, error) {
@@ -77,11 +77,12 @@ func restoreSnapshot(ctx context.Context, d *deployment) (time.Duration, error) 
 const (
 	// targetSeats is the number of lost seats whose hold survives, and also the number of those whose hold is lost.
 	targetSeats = 6
-	// lossWindow is how long the crowd keeps buying after the targets, on the ledger that will be lost.
+	// lossWindow is the time for which the crowd keeps buying on the old primary after the targets are sold.
 	lossWindow = 3 * time.Second
 )
 
-// loseSales loses sales, has rivals try to buy the lost seats throughout, waits for the halt, and runs the runbook.
+// loseSales makes the ledger lose some sales, waits for the halt, and runs the recovery runbook. Rivals try to buy the
+// lost seats throughout.
 func (d *deployment) loseSales(ctx context.Context, l loss) (time.Duration, error) {
 	entrants, err := d.sellSurvivors(ctx)
 	if err != nil {
@@ -123,7 +124,7 @@ func (d *deployment) loseSales(ctx context.Context, l loss) (time.Duration, erro
 	return reopened.Sub(begin), err
 }
 
-// sellSurvivors sells seats whose tickets the loss will spare.
+// sellSurvivors sells one seat per node before the loss, so that these tickets survive it.
 func (d *deployment) sellSurvivors(ctx context.Context) (seats []string, err error) {
 	ctx, cancel := context.WithTimeout(ctx, outageMax)
 	defer cancel()
@@ -170,7 +171,7 @@ func (d *deployment) sellTargets(ctx context.Context, diverge func() error) ([]t
 	return targets, errors.Join(append(errs, shop.Sleep(ctx, lossWindow))...)
 }
 
-// confirmLoss checks that the fault lost what it was meant to, and sends the crowd after all lost seats.
+// confirmLoss checks that the fault lost the intended holds and sales, and lets the crowd pick the lost seats again.
 func (d *deployment) confirmLoss(ctx context.Context, targets []target) error {
 	lost, err := d.missingTickets(ctx, d.crowd.tickets.list())
 	if err != nil {
@@ -188,7 +189,7 @@ func (d *deployment) confirmLoss(ctx context.Context, targets []target) error {
 				saleLost, survived, t.holdSurvives)
 		}
 	}
-	d.crowd.mark(seats, false)
+	d.crowd.markSold(seats, false)
 	return nil
 }
 
@@ -212,8 +213,8 @@ func (d *deployment) awaitHalt(ctx context.Context, rivals *rivals) error {
 	}
 }
 
-// verifyRecovery checks the tickets and the accounts after a loss. The crowd is cut off, because some buyers are
-// waiting for payments and refunds that the sandbox bank lost together with the ledger.
+// verifyRecovery checks the tickets and the accounts after a loss. It aborts the crowd, because some buyers are waiting
+// for payments and refunds that the sandbox bank lost together with the ledger.
 func (d *deployment) verifyRecovery(ctx context.Context, r *Report) error {
 	d.stopCrowd()
 	r.add(d)
@@ -227,5 +228,5 @@ func (d *deployment) verifyRecovery(ctx context.Context, r *Report) error {
 		return err
 	}
 	defer db.Close()
-	return errors.Join(books(ctx, db, r), d.checkTickets(ctx, r))
+	return errors.Join(reconcileLedger(ctx, db, r), d.checkTickets(ctx, r))
 }

@@ -11,23 +11,23 @@ import (
 	"ticketrush/client/shop"
 )
 
-// ofMatinee is one in how many visits that are to the event which is cancelled.
-const ofMatinee = 12
+// matineeOneIn sends one in this many visits to the matinee.
+const matineeOneIn = 12
 
-// matinee is an event that ops cancel during a fault. In the end all who have paid have their money back, and nobody
-// has a seat.
+// matinee is an event that is cancelled during a fault. Afterwards every buyer must be refunded and no order may keep
+// its seat.
 type matinee struct {
-	next      atomic.Int64 // the seat that is asked for: each once, so that nobody waits for another
-	cancelled atomic.Bool  // ops have said so; from then on buyers are refused
+	next      atomic.Int64 // index of the next seat; each is requested once, to avoid contention
+	cancelled atomic.Bool  // cancellation was requested, so rejections are expected
 	called    sync.WaitGroup
 
-	mu     sync.Mutex // guards what follows
+	mu     sync.Mutex // guards the fields below
 	orders []shop.Order
 }
 
 func newMatinee() *matinee { return &matinee{} }
 
-// visitMatinee buys a seat of it; false: it is not on sale any more.
+// visitMatinee tries to buy one matinee seat. It returns false if the event is cancelled or has no seats left.
 func (b *buyer) visitMatinee(ctx context.Context) bool {
 	m := b.crowd.matinee
 	n := int(m.next.Add(1)) - 1
@@ -36,14 +36,14 @@ func (b *buyer) visitMatinee(ctx context.Context) bool {
 	}
 	label := fmt.Sprintf("S%d-%d-%d", n%matineeSections+1, n/matineeSections/rowSeats+1, n/matineeSections%rowSeats+1)
 	var h shop.Hold
-	if !b.tries(ctx, func(c *shop.Client) (err error) {
+	if !b.callMatinee(ctx, func(c *shop.Client) (err error) {
 		h, err = c.Hold(ctx, matineeSlug, shop.Wish{Items: []shop.WishItem{{Seat: label}}})
 		return err
 	}) {
 		return true
 	}
 	var o shop.Order
-	if !b.tries(ctx, func(c *shop.Client) (err error) {
+	if !b.callMatinee(ctx, func(c *shop.Client) (err error) {
 		o, err = c.Order(ctx, h, shop.Buyer{})
 		return err
 	}) {
@@ -53,33 +53,34 @@ func (b *buyer) visitMatinee(ctx context.Context) bool {
 	m.orders = append(m.orders, o)
 	m.mu.Unlock()
 	var p shop.Payment
-	if !b.tries(ctx, func(c *shop.Client) (err error) {
+	if !b.callMatinee(ctx, func(c *shop.Client) (err error) {
 		p, err = c.Pay(ctx, o, "sandbox", "/tickets")
 		return err
 	}) {
-		b.tries(ctx, func(c *shop.Client) error { return c.Cancel(ctx, o) })
+		b.callMatinee(ctx, func(c *shop.Client) error { return c.Cancel(ctx, o) })
 		return true
 	}
 	if _, ok := b.press(ctx, p, "success"); ok {
-		b.follow(ctx, o, "issued", "refunding", "refunded", "expired", "cancelled")
+		b.awaitState(ctx, o, "issued", "refunding", "refunded", "expired", "cancelled")
 	}
 	return true
 }
 
-// tries asks for something that is refused only when the event is cancelled.
-func (b *buyer) tries(ctx context.Context, call func(*shop.Client) error) bool {
-	err := b.wire.ask(ctx, 0, call)
+// callMatinee makes a call and reports whether it succeeded. Any error fails the run, except a conflict after the
+// cancellation.
+func (b *buyer) callMatinee(ctx context.Context, call func(*shop.Client) error) bool {
+	err := b.endpoint.call(ctx, 0, call)
 	if err == nil {
 		b.crowd.ops.Add(1)
 		return true
 	}
-	if p := refusal(err); p == nil || p.Status != http.StatusConflict || !b.crowd.matinee.cancelled.Load() {
-		b.crowd.book.failed("%s: %v", b.wire.name, err)
+	if p := problemOf(err); p == nil || p.Status != http.StatusConflict || !b.crowd.matinee.cancelled.Load() {
+		b.crowd.tally.failed("%s: %v", b.endpoint.name, err)
 	}
 	return false
 }
 
-// cancellation is a cancelled event as the API tells it.
+// cancellation is the API's progress report for a cancelled event.
 type cancellation struct {
 	FinishedAt string `json:"finished_at"`
 	Open       int    `json:"open"`
@@ -89,7 +90,7 @@ type cancellation struct {
 	AmountSent int64  `json:"amount_sent"`
 }
 
-// withCancellation is a fault in the middle of which ops cancel the matinee.
+// withCancellation wraps f so that the matinee is cancelled while the fault is active.
 func (d *deployment) withCancellation(f Fault) Fault {
 	run := f.run
 	f.run = func(ctx context.Context, d *deployment) (time.Duration, error) {
@@ -99,7 +100,7 @@ func (d *deployment) withCancellation(f Fault) Fault {
 	return f
 }
 
-// cancelMatinee is what ops do.
+// cancelMatinee cancels the matinee in the background, after cancelAfter.
 func (d *deployment) cancelMatinee(ctx context.Context) {
 	m := d.crowd.matinee
 	m.called.Go(func() {
@@ -108,45 +109,45 @@ func (d *deployment) cancelMatinee(ctx context.Context) {
 		}
 		m.cancelled.Store(true)
 		if err := d.cancellation(ctx, http.MethodPost, map[string]string{"reason": "chaos"}, nil); err != nil {
-			d.book.failed("the matinee could not be cancelled: %v", err)
+			d.tally.failed("the matinee could not be cancelled: %v", err)
 		}
 	})
 }
 
-// cancelAfter is how long a fault has been there when the event is cancelled.
+// cancelAfter is the delay between the start of a fault and the cancellation.
 const cancelAfter = 300 * time.Millisecond
 
-// ops is how ops reach the nodes.
-func (d *deployment) ops() *wire { return d.crowd.wires[1] }
+// ops returns the endpoint for operator calls, which go directly to the nodes.
+func (d *deployment) ops() *endpoint { return d.crowd.endpoints[1] }
 
-// cancellation begins the cancellation of the matinee, or reads how far it is.
+// cancellation starts the matinee's cancellation (POST) or reads its progress (GET).
 func (d *deployment) cancellation(ctx context.Context, method string, body, into any) error {
-	return d.ops().ask(ctx, 0, func(c *shop.Client) error {
+	return d.ops().call(ctx, 0, func(c *shop.Client) error {
 		_, _, err := c.Do(ctx, shop.Call{Method: method, Path: shop.EventPath(matineeSlug) + "/cancellation", Body: body,
 			Into: into, Header: map[string]string{"Authorization": "Bearer " + d.demo.Ready().APIKey}})
 		return err
 	})
 }
 
-// judgeMatinee looks whether everybody has their money back, and nobody a seat.
-func (d *deployment) judgeMatinee(ctx context.Context, r *Report) {
+// verifyMatinee checks that the cancellation has finished and that every order is fully refunded, expired or cancelled.
+func (d *deployment) verifyMatinee(ctx context.Context, r *Report) {
 	m := d.crowd.matinee
 	m.called.Wait()
 	wrong := func(format string, args ...any) { r.Wrong = append(r.Wrong, fmt.Sprintf(format, args...)) }
 	var c cancellation
 	if err := d.cancellation(ctx, http.MethodGet, nil, &c); err != nil {
-		wrong("the cancelled event: %v", err)
+		wrong("read the cancellation: %v", err)
 		return
 	}
 	if c.FinishedAt == "" || c.Open != 0 || c.Refunds != c.Sent || c.Amount != c.AmountSent {
-		wrong("the event was cancelled, and it ends with %+v", c)
+		wrong("the cancellation is incomplete: %+v", c)
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	b := &buyer{crowd: d.crowd, wire: d.ops()}
+	b := &buyer{crowd: d.crowd, endpoint: d.ops()}
 	sent := 0
 	for _, o := range m.orders {
-		o, ok := b.look(ctx, o)
+		o, ok := b.readOrder(ctx, o)
 		back := int64(0)
 		for _, refund := range o.Refunds {
 			back += refund.Amount
@@ -155,13 +156,13 @@ func (d *deployment) judgeMatinee(ctx context.Context, r *Report) {
 		case ok && o.State == "refunded" && back == o.Total:
 			sent++
 		case !ok || o.State != "expired" && o.State != "cancelled":
-			wrong("the event was cancelled, and order %s ends %s, with %d of %d sent back", o.ID, o.State, back, o.Total)
+			wrong("order %s of the cancelled event is %s, with %d of %d refunded", o.ID, o.State, back, o.Total)
 		}
 	}
 	if sent != c.Refunds {
-		wrong("%d orders of the cancelled event were refunded, and %d refunds decided", sent, c.Refunds)
+		wrong("%d orders of the cancelled event were refunded, but it reports %d refunds", sent, c.Refunds)
 	}
-	d.crowd.money.count(func(r *Refunds) {
+	d.crowd.refunds.count(func(r *Refunds) {
 		r.Cancelled, r.CancelSent = len(m.orders), c.Sent
 		r.Asked += c.Refunds
 		r.Sent += c.Sent

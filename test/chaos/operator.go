@@ -60,7 +60,7 @@ func (d *deployment) missingTickets(ctx context.Context, tickets []receipt) ([]r
 // haltedProblem is the problem type of requests that are rejected during a halt.
 const haltedProblem = "ledger-halted"
 
-// haltReason returns the reason of the ledger's halt, which is invalid if there is no halt.
+// haltReason returns the reason for the ledger's halt, or NULL if it is not halted.
 func (d *deployment) haltReason(ctx context.Context) (reason sql.NullString, err error) {
 	err = d.query(ctx, &reason, "SELECT CASE WHEN halted_at IS NOT NULL THEN halt_reason END FROM ledger.identity")
 	return reason, err
@@ -69,7 +69,7 @@ func (d *deployment) haltReason(ctx context.Context) (reason sql.NullString, err
 // checkNotHalted returns errViolated if the ledger is halted, or if a client ever received that error.
 func (d *deployment) checkNotHalted(ctx context.Context) error {
 	reason, err := d.haltReason(ctx)
-	if responses := d.book.count(haltedProblem); reason.Valid || responses > 0 {
+	if responses := d.tally.count(haltedProblem); reason.Valid || responses > 0 {
 		return fmt.Errorf("%w: sales halted although no commit was lost (reason %q, %d responses %s)", errViolated,
 			reason.String, responses, haltedProblem)
 	}

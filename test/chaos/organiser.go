@@ -10,27 +10,27 @@ import (
 	"ticketrush/client/shop"
 )
 
-// organiser moves the stock that the crowd wants round three allocations, and changes the capacity of the area. Nobody
-// may buy from back, everybody from open. In the end each allocation has what the answers add up to.
+// organiser moves stock between three allocations and resizes the area while the crowd buys. The allocation "back" is
+// closed to buyers, and "open" is available to all. At the end, each must match the sum of the acknowledged moves.
 type organiser struct {
-	crowd *crowd
-	wire  *wire
-	dice  *rand.Rand
-	has   map[string]int // what the moves have brought each allocation
+	crowd    *crowd
+	endpoint *endpoint
+	rng      *rand.Rand
+	netMoved map[string]int // net quantity moved into each allocation
 }
 
 // moveEvery is the pause between two moves.
 const moveEvery = 150 * time.Millisecond
 
-// organise starts the organiser, who ends with the crowd.
+// organise creates the allocations and starts the organiser, which stops with the crowd.
 func (d *deployment) organise(ctx context.Context) error {
 	ops := d.ops()
-	o := &organiser{crowd: d.crowd, dice: rand.New(rand.NewPCG(1, 8)), has: map[string]int{},
-		wire: &wire{name: ops.name, options: ops.options, gaps: ops.gaps, book: ops.book, pace: ops.pace,
+	o := &organiser{crowd: d.crowd, rng: rand.New(rand.NewPCG(1, 8)), netMoved: map[string]int{},
+		endpoint: &endpoint{name: ops.name, options: ops.options, gaps: ops.gaps, tally: ops.tally, pace: ops.pace,
 			outage: ops.outage}}
-	o.wire.options.Key = d.demo.Ready().APIKey
+	o.endpoint.options.Key = d.demo.Ready().APIKey
 	for name, access := range map[string]string{"back": "nobody", "open": "everybody"} {
-		if _, err := shop.New(o.wire.options).SetAllocation(ctx, eventSlug, name, access, "chaos", false); err != nil {
+		if _, err := shop.New(o.endpoint.options).SetAllocation(ctx, eventSlug, name, access, "chaos", false); err != nil {
 			return err
 		}
 	}
@@ -48,37 +48,37 @@ func (d *deployment) organise(ctx context.Context) error {
 	return nil
 }
 
-// round takes some seats of three sections, or places of the area, through all allocations.
+// round moves three random rows, or some area units, through all allocations, and then resizes the area.
 func (o *organiser) round(ctx context.Context) {
-	wish := shop.MoveWish{Area: new(standing), Quantity: new(1 + o.dice.IntN(standingMax/10))}
-	if o.dice.IntN(3) > 0 {
-		wish = shop.MoveWish{}
+	request := shop.MoveWish{Area: new(standing), Quantity: new(1 + o.rng.IntN(standingMax/10))}
+	if o.rng.IntN(3) > 0 {
+		request = shop.MoveWish{}
 		for range 3 {
-			wish.Rows = append(wish.Rows, fmt.Sprintf("S%d-2", 1+o.dice.IntN(sections)))
+			request.Rows = append(request.Rows, fmt.Sprintf("S%d-2", 1+o.rng.IntN(sections)))
 		}
 	}
 	from := "public"
 	for _, to := range []string{"back", "open", "public"} {
-		wish.From, wish.To = &from, to
-		n := o.move(ctx, func(c *shop.Client) (shop.Move, error) { return c.Move(ctx, eventSlug, wish, false) })
-		o.has[from], o.has[to] = o.has[from]-n, o.has[to]+n
-		from, wish.Quantity = to, nil
+		request.From, request.To = &from, to
+		n := o.move(ctx, func(c *shop.Client) (shop.Move, error) { return c.Move(ctx, eventSlug, request, false) })
+		o.netMoved[from], o.netMoved[to] = o.netMoved[from]-n, o.netMoved[to]+n
+		from, request.Quantity = to, nil
 	}
-	capacity := standingMax - 1000 + o.dice.IntN(2000)
+	capacity := standingMax - 1000 + o.rng.IntN(2000)
 	o.move(ctx, func(c *shop.Client) (shop.Move, error) {
 		return c.SetCapacity(ctx, eventSlug, standing, capacity, "chaos", false)
 	})
 }
 
-// move makes a move, waits for its end, and returns how many places have moved.
+// move starts a move, waits for it to finish, and returns the quantity moved.
 func (o *organiser) move(ctx context.Context, call func(*shop.Client) (shop.Move, error)) int {
 	var m shop.Move
-	err := o.wire.ask(ctx, 0, func(c *shop.Client) (err error) {
+	err := o.endpoint.call(ctx, 0, func(c *shop.Client) (err error) {
 		m, err = call(c)
 		return err
 	})
 	for shop.Sleep(ctx, moveEvery) == nil && err == nil && m.State != "done" {
-		err = o.wire.ask(ctx, 0, func(c *shop.Client) error {
+		err = o.endpoint.call(ctx, 0, func(c *shop.Client) error {
 			all, err := c.Moves(ctx, eventSlug)
 			if i := slices.IndexFunc(all, func(x shop.Move) bool { return x.ID == m.ID }); i >= 0 {
 				m = all[i]
@@ -87,25 +87,25 @@ func (o *organiser) move(ctx context.Context, call func(*shop.Client) (shop.Move
 		})
 	}
 	if err == nil {
-		o.crowd.book.note(movesMade)
+		o.crowd.tally.note(movesMade)
 	} else if !shop.Is(err, "not-enough") {
-		o.crowd.book.failed("a move: %v", err)
+		o.crowd.tally.failed("allocation move: %v", err)
 	}
 	return m.Moved
 }
 
 const movesMade = "moves of stock"
 
-// judge compares the named allocations with what the organiser was told. Reconcile checks the capacity.
-func (o *organiser) judge(ctx context.Context, r *Report) {
-	all, err := shop.New(o.wire.options).Allocations(ctx, eventSlug, false)
-	if err != nil || o.crowd.book.count(movesMade) == 0 {
-		r.Wrong = append(r.Wrong, fmt.Sprintf("no stock has moved, or it cannot be read: %v", err))
+// verify compares the named allocations with the acknowledged moves. The area's capacity is left to reconcile.
+func (o *organiser) verify(ctx context.Context, r *Report) {
+	all, err := shop.New(o.endpoint.options).Allocations(ctx, eventSlug, false)
+	if err != nil || o.crowd.tally.count(movesMade) == 0 {
+		r.Wrong = append(r.Wrong, fmt.Sprintf("no move succeeded, or the allocations cannot be read: %v", err))
 		return
 	}
 	for _, a := range all[1:] {
-		if a.Capacity != o.has[a.Name] || a.Access == "nobody" && a.Capacity > 0 {
-			r.Wrong = append(r.Wrong, fmt.Sprintf("allocation %+v: its moves make %d places", a, o.has[a.Name]))
+		if a.Capacity != o.netMoved[a.Name] || a.Access == "nobody" && a.Capacity > 0 {
+			r.Wrong = append(r.Wrong, fmt.Sprintf("allocation %+v: its moves add up to %d", a, o.netMoved[a.Name]))
 		}
 	}
 }

@@ -8,33 +8,33 @@ import (
 	"ticketrush/client/shop"
 )
 
-// pace lets a number of operations per second begin, evenly.
-type pace struct {
-	mu    sync.Mutex // guards what follows
+// rateLimiter spaces operations evenly at a configurable rate.
+type rateLimiter struct {
+	mu    sync.Mutex // guards the fields below
 	every time.Duration
 	next  time.Time
 }
 
-// paceBehind bounds what is caught up after a time in which nobody asked.
-const paceBehind = 50 * time.Millisecond
+// burstWindow limits the burst after an idle period to this much time's worth of operations.
+const burstWindow = 50 * time.Millisecond
 
-func (p *pace) set(perSecond int) {
+func (p *rateLimiter) set(perSecond int) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.every = time.Second / time.Duration(perSecond)
 }
 
-// turn waits for the caller's turn.
-func (p *pace) turn(ctx context.Context) {
+// wait blocks until the next operation may start or ctx is done.
+func (p *rateLimiter) wait(ctx context.Context) {
 	p.mu.Lock()
 	now := time.Now()
-	if earliest := now.Add(-paceBehind); p.next.Before(earliest) {
+	if earliest := now.Add(-burstWindow); p.next.Before(earliest) {
 		p.next = earliest
 	}
 	at := p.next
 	p.next = at.Add(p.every)
 	p.mu.Unlock()
 	if d := at.Sub(now); d > 0 {
-		_ = shop.Sleep(ctx, d) // who is cut off finds out at the next step
+		_ = shop.Sleep(ctx, d) // the caller's next call reports a cancellation
 	}
 }

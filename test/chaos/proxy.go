@@ -11,44 +11,44 @@ import (
 	"sync/atomic"
 )
 
-// way is a direction of a connection to Postgres.
-type way int
+// direction is the direction of traffic on a connection to Postgres.
+type direction int
 
 const (
-	toServer way = iota
+	toServer direction = iota
 	toClient
 )
 
-// proxy stands between a node and Postgres. It can hold back what goes one way, break connections, and break one after
-// a number of bytes.
+// proxy is a TCP proxy between a node and Postgres. It can stall traffic in either direction, reset connections, and
+// cut a flush at a byte offset.
 type proxy struct {
 	listener net.Listener
 	running  sync.WaitGroup
-	flushes  atomic.Int64 // number of flushes that have begun
+	flushes  atomic.Int64 // number of flushes started
 
-	mu     sync.Mutex // guards what follows
-	moved  *sync.Cond // something below has changed
-	silent [2]bool    // held back, by way
-	refuse bool       // new connections are closed at once
-	closed bool
-	target string // the server's Unix socket, or its host:port
-	links  map[*link]bool
-	plan   *cut
+	mu        sync.Mutex // guards the fields below
+	changed   *sync.Cond // signals changes to the fields below
+	silent    [2]bool    // stalled, by direction
+	rejecting bool       // new connections are closed immediately
+	closed    bool
+	target    string // the server's Unix socket, or its host:port
+	links     map[*link]bool
+	plan      *cut
 }
 
 // link is one connection through the proxy.
 type link struct {
-	ends [2]net.Conn // where what goes to the server comes from, and where it goes
-	lane bool        // it has prepared the flush
-	cut  *cut        // the plan that this connection carries out
+	ends      [2]net.Conn // client and server connection
+	flushConn bool        // has prepared the flush statement
+	cut       *cut        // the cut assigned to this connection, or nil
 }
 
-// cut is a plan to break a connection in the middle of a flush: after n bytes of the request or of its answer; a
-// negative n counts from the end of the request or of the part of the answer that is read at once.
+// cut is a planned connection reset after n bytes of a flush's request or response. A negative n counts from the end of
+// the first read.
 type cut struct {
-	way  way
+	way  direction
 	n    int
-	done chan int // gets the length of what was cut, once
+	done chan int // receives the uncut length once
 }
 
 func newProxy(ctx context.Context) (*proxy, error) {
@@ -57,14 +57,14 @@ func newProxy(ctx context.Context) (*proxy, error) {
 		return nil, err
 	}
 	p := &proxy{listener: l, links: map[*link]bool{}}
-	p.moved = sync.NewCond(&p.mu)
+	p.changed = sync.NewCond(&p.mu)
 	p.running.Go(p.accept)
 	return p, nil
 }
 
 var hostOf = regexp.MustCompile(`host=(\S+)`)
 
-// dsn takes the server's connection string and gives the one that leads through the proxy.
+// dsn points the proxy at the server of a connection string, and returns a connection string for the proxy.
 func (p *proxy) dsn(direct string) string {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -86,7 +86,7 @@ func (p *proxy) accept() {
 	for {
 		client, err := p.listener.Accept()
 		if err != nil {
-			return // closed
+			return // the listener is closed
 		}
 		p.running.Go(func() { p.serve(client) })
 	}
@@ -95,7 +95,7 @@ func (p *proxy) accept() {
 func (p *proxy) serve(client net.Conn) {
 	defer client.Close()
 	p.mu.Lock()
-	refuse, target := p.refuse || p.closed, p.target
+	refuse, target := p.rejecting || p.closed, p.target
 	p.mu.Unlock()
 	if refuse {
 		return
@@ -106,7 +106,7 @@ func (p *proxy) serve(client net.Conn) {
 	}
 	server, err := new(net.Dialer).DialContext(context.Background(), network, target)
 	if err != nil {
-		return // Postgres is away: the node sees a connection that ends
+		return // Postgres is down; the node sees a closed connection
 	}
 	l := &link{ends: [2]net.Conn{client, server}}
 	p.mu.Lock()
@@ -121,11 +121,11 @@ func (p *proxy) serve(client net.Conn) {
 	p.mu.Unlock()
 }
 
-// chunk holds a whole flush, which the driver writes at once.
+// chunk is a buffer size that fits a whole flush, which the driver sends in one write.
 const chunk = 256 << 10
 
-// pump carries one way until an end is closed, and then closes both.
-func (p *proxy) pump(l *link, w way) {
+// pump copies data in one direction until either end closes, and then closes both.
+func (p *proxy) pump(l *link, w direction) {
 	defer l.end()
 	from, to := l.ends[w], l.ends[1-w]
 	buffer := make([]byte, chunk)
@@ -146,28 +146,29 @@ func (p *proxy) pump(l *link, w way) {
 func (l *link) end() {
 	for _, c := range l.ends {
 		if tcp, ok := c.(*net.TCPConn); ok {
-			_ = tcp.SetLinger(0) // a reset, as when the path breaks; it is closed all the same
+			_ = tcp.SetLinger(0) // best effort: close with a TCP reset
 		}
 		_ = c.Close()
 	}
 }
 
-// flushMark is in the text of the statement that a lane prepares.
+// flushMark identifies the flush statement in a Parse message.
 var flushMark = []byte("ledger.flush(")
 
-// pass waits while the way is silent. It says how many bytes go on, and whether the connection lives after that.
-func (p *proxy) pass(l *link, w way, data []byte) (keep int, live bool) {
+// pass blocks while the direction is stalled. It returns the number of bytes to forward, and whether the connection
+// stays open.
+func (p *proxy) pass(l *link, w direction, data []byte) (keep int, live bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for p.silent[w] && p.links[l] && !p.closed {
-		p.moved.Wait()
+		p.changed.Wait()
 	}
 	if !p.links[l] || p.closed {
 		return 0, false
 	}
 	if w == toServer {
-		l.lane = l.lane || data[0] == 'P' && bytes.Contains(data, flushMark)
-		if l.lane && data[0] == 'B' { // a flush begins
+		l.flushConn = l.flushConn || data[0] == 'P' && bytes.Contains(data, flushMark)
+		if l.flushConn && data[0] == 'B' { // a Bind message starts a flush
 			if p.flushes.Add(1); p.plan != nil {
 				l.cut, p.plan = p.plan, nil
 			}
@@ -185,8 +186,8 @@ func (p *proxy) pass(l *link, w way, data []byte) (keep int, live bool) {
 	return keep, false
 }
 
-// cutNext arms a cut for the next flush. done gets the length of what was cut into.
-func (p *proxy) cutNext(w way, n int) (done <-chan int) {
+// cutNext arms a cut for the next flush. done receives the uncut length of the message.
+func (p *proxy) cutNext(w direction, n int) (done <-chan int) {
 	c := &cut{way: w, n: n, done: make(chan int, 1)}
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -194,16 +195,16 @@ func (p *proxy) cutNext(w way, n int) (done <-chan int) {
 	return c.done
 }
 
-// disarm takes a plan back that no flush has met.
+// disarm cancels a cut that has not been assigned to a flush yet.
 func (p *proxy) disarm() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.plan = nil
 }
 
-// silence holds back what goes these ways, until heal. Nothing is lost: it arrives late, as on a network that comes
-// back.
-func (p *proxy) silence(ways ...way) {
+// silence stalls traffic in the given directions until heal is called. The data is delayed but not lost, as in a
+// temporary network partition.
+func (p *proxy) silence(ways ...direction) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for _, w := range ways {
@@ -211,23 +212,23 @@ func (p *proxy) silence(ways ...way) {
 	}
 }
 
-// reject breaks all connections and takes no new ones, until heal.
+// reject resets all connections and rejects new ones until heal is called.
 func (p *proxy) reject() {
 	p.mu.Lock()
-	p.refuse = true
+	p.rejecting = true
 	p.mu.Unlock()
 	p.breakAll()
 }
 
-// heal lets everything through again.
+// heal undoes silence and reject.
 func (p *proxy) heal() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.silent, p.refuse = [2]bool{}, false
-	p.moved.Broadcast()
+	p.silent, p.rejecting = [2]bool{}, false
+	p.changed.Broadcast()
 }
 
-// breakAll resets the connections there are.
+// breakAll resets all open connections.
 func (p *proxy) breakAll() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -235,7 +236,7 @@ func (p *proxy) breakAll() {
 		l.end()
 		delete(p.links, l)
 	}
-	p.moved.Broadcast()
+	p.changed.Broadcast()
 }
 
 func (p *proxy) close() {

@@ -11,10 +11,10 @@ import (
 	"time"
 )
 
-// echo is a server on a socket that gives back what it gets.
+// echo starts an echo server on a Unix socket and returns its connection string.
 func echo(t *testing.T) (dsn string) {
 	t.Helper()
-	dir, err := os.MkdirTemp("", "echo") // a socket's path may have 107 bytes
+	dir, err := os.MkdirTemp("", "echo") // socket paths are limited to 107 bytes
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -39,8 +39,8 @@ func echo(t *testing.T) (dsn string) {
 	return "host=" + dir + " user=x"
 }
 
-// through is a connection through a new proxy.
-func through(t *testing.T) (*proxy, net.Conn) {
+// dialThroughProxy returns a new proxy and a connection through it to an echo server.
+func dialThroughProxy(t *testing.T) (*proxy, net.Conn) {
 	t.Helper()
 	p, err := newProxy(t.Context())
 	if err != nil {
@@ -48,7 +48,7 @@ func through(t *testing.T) (*proxy, net.Conn) {
 	}
 	t.Cleanup(p.close)
 	if dsn := p.dsn(echo(t)); !strings.Contains(dsn, "host=127.0.0.1 port=") || !strings.HasSuffix(dsn, " user=x") {
-		t.Errorf("the way through the proxy is %q", dsn)
+		t.Errorf("unexpected proxy connection string %q", dsn)
 	}
 	c, err := net.Dial("tcp", p.listener.Addr().String())
 	if err != nil {
@@ -59,8 +59,8 @@ func through(t *testing.T) (*proxy, net.Conn) {
 	return p, c
 }
 
-// say sends a text and wants it back.
-func say(t *testing.T, c net.Conn, text string) {
+// expectEcho sends text and fails unless it is echoed.
+func expectEcho(t *testing.T, c net.Conn, text string) {
 	t.Helper()
 	if _, err := io.WriteString(c, text); err != nil {
 		t.Fatal(err)
@@ -71,47 +71,47 @@ func say(t *testing.T, c net.Conn, text string) {
 	}
 }
 
-func TestFlushesAreCutAfterTheBytesAskedFor(t *testing.T) {
+func TestProxyCutsFlushAtOffset(t *testing.T) {
 	t.Parallel()
 	const prepare, flush = "P: SELECT ledger.flush($1)", "B0123456789"
 	for _, c := range []struct {
-		way  way
+		way  direction
 		n    int
-		want int // bytes that come back
+		want int // bytes echoed
 	}{{toClient, 0, 0}, {toClient, 4, 4}, {toClient, -1, len(flush) - 1}, {toClient, 1000, len(flush)}, {toServer, 0, 0}} {
-		p, conn := through(t)
-		say(t, conn, "B is no flush on a connection that has prepared none")
-		say(t, conn, prepare)
-		say(t, conn, flush)
+		p, conn := dialThroughProxy(t)
+		expectEcho(t, conn, "B is no flush on a connection that has prepared none")
+		expectEcho(t, conn, prepare)
+		expectEcho(t, conn, flush)
 		done := p.cutNext(c.way, c.n)
-		say(t, conn, "X is no flush")
+		expectEcho(t, conn, "X is no flush")
 		if _, err := io.WriteString(conn, flush); err != nil {
 			t.Fatal(err)
 		}
 		if length := <-done; length != len(flush) {
-			t.Errorf("way %d after %d: %d bytes were cut into", c.way, c.n, length)
+			t.Errorf("direction %d, offset %d: the cut message had %d bytes", c.way, c.n, length)
 		}
 		got, err := io.ReadAll(conn)
 		if c.way == toClient && c.n != 0 && len(got) == 0 && err != nil {
-			continue // the reset has overtaken the bytes
+			continue // the reset discarded the unread bytes
 		}
 		if len(got) != c.want && err == nil {
-			t.Errorf("way %d after %d: %q came back, %v", c.way, c.n, got, err)
+			t.Errorf("direction %d, offset %d: received %q, %v", c.way, c.n, got, err)
 		}
 	}
 }
 
-func TestSilenceHoldsBackAndHealLetsThrough(t *testing.T) {
+func TestProxyDelaysTrafficUntilHealed(t *testing.T) {
 	t.Parallel()
-	p, conn := through(t)
-	say(t, conn, "hello")
+	p, conn := dialThroughProxy(t)
+	expectEcho(t, conn, "hello")
 	p.silence(toClient)
 	if _, err := io.WriteString(conn, "are you there?"); err != nil {
 		t.Fatal(err)
 	}
 	_ = conn.SetReadDeadline(time.Now().Add(50 * time.Millisecond))
 	if n, err := conn.Read(make([]byte, 1)); !errors.Is(err, os.ErrDeadlineExceeded) {
-		t.Fatalf("%d bytes, %v: it is not silent", n, err)
+		t.Fatalf("read %d bytes, %v; want a timeout", n, err)
 	}
 	p.heal()
 	_ = conn.SetReadDeadline(time.Now().Add(20 * time.Second))
@@ -121,7 +121,7 @@ func TestSilenceHoldsBackAndHealLetsThrough(t *testing.T) {
 	}
 	p.reject()
 	if _, err := conn.Read(got); err == nil {
-		t.Error("the connection lives on")
+		t.Error("the connection is still open")
 	}
 	again, err := net.Dial("tcp", p.listener.Addr().String())
 	if err != nil {
@@ -129,6 +129,6 @@ func TestSilenceHoldsBackAndHealLetsThrough(t *testing.T) {
 	}
 	defer again.Close()
 	if _, err := again.Read(got); err == nil {
-		t.Error("a new connection is served")
+		t.Error("a new connection was accepted")
 	}
 }

@@ -11,41 +11,41 @@ import (
 	"time"
 )
 
-// Report is what came of a run.
+// Report holds the measurements and violations of a run.
 type Report struct {
 	Machine    string
 	Started    time.Time
-	Load       time.Duration // for how long the crowd bought
+	Load       time.Duration // total time under load
 	Lines      []Line
-	Operations int64 // answered
-	Checked    int   // operations that porcupine saw
-	Seats      int   // seats that they were about
+	Operations int64 // acknowledged
+	Checked    int   // operations checked by porcupine
+	Seats      int   // seats covered by those operations
 	Sold       int
-	Untold     int   // holds that nobody was told of: late copies of requests that were refused elsewhere
-	Checks     int   // of reconcile
-	Accounts   int64 // that the trial balance has added up
-	Clearing   int64 // clearing accounts that were explained
+	Untold     int   // unacknowledged holds, created by delayed duplicates of rejected requests
+	Checks     int   // reconcile checks run
+	Accounts   int64 // accounts in the trial balance
+	Clearing   int64 // clearing accounts reconciled
 	Refunds    Refunds
 	Rooms      Rooms
 	Tickets    Tickets
-	Met        map[string]int // what clients met and waited out, by its kind
-	Errors     []string       // what they should never have met
-	Wrong      []string       // promises that were not kept
+	Met        map[string]int // counts of client observations, such as retried errors, by kind
+	Errors     []string       // errors that clients should never receive
+	Wrong      []string       // violated guarantees
 }
 
-// Line is one fault as it was measured.
+// Line holds the measurements of one fault.
 type Line struct {
 	Fault, About string
-	Rate         float64       // operations per second before it
-	Calm         time.Duration // the longest gap before it
-	Edge, Nodes  time.Duration // the longest gap with it, as clients of the edge and of the nodes saw it
-	Took, Bound  time.Duration // what of the gap is the fault's own; the longest that is allowed
-	LetIn        int           // people who came through the edge's room meanwhile, where that is counted
-	Closed       time.Duration // the longest time in which nobody of them was let in
+	Rate         float64       // operations per second before the fault
+	Calm         time.Duration // longest gap before the fault
+	Edge, Nodes  time.Duration // longest gap during the fault, at the edge and at the nodes
+	Took, Bound  time.Duration // unavoidable outage; longest allowed gap
+	LetIn        int           // visitors admitted during a key rotation
+	Closed       time.Duration // longest interval between those admissions
 	Failover     Failover
 	Errors       int
 	InBound      bool
-	Skipped      string // why it was not made
+	Skipped      string // why the fault was skipped, if it was
 }
 
 // Failover is the result of a fault that replaces the Postgres primary.
@@ -67,56 +67,56 @@ func (f Failover) String() string {
 		f.Lost, f.Halted.Milliseconds(), f.Resumed.Milliseconds())
 }
 
-// Tickets counts the tickets that buyers received, and those that showed green.
+// Tickets counts the tickets that buyers received and returned, and those accepted at each entrance.
 type Tickets struct {
 	Received, Returned int
 	Gate, Online       int
 }
 
-// Rooms counts what happened in the waiting rooms.
+// Rooms summarises the activity in the waiting rooms.
 type Rooms struct {
-	Rooms    int // in all deployments
-	Passes   int // answered
+	Rooms    int // across all deployments
+	Passes   int // acknowledged
 	Renewals int
-	Owners   int // that the edges met, one after the other
-	Most     int // people inside a room at once, by the answers
-	Slots    int // of a room
+	Owners   int // successive owners seen by the edges
+	Most     int // peak number of visitors admitted to one room
+	Slots    int // per room
 }
 
-func (r *Rooms) add(s *stays, most int) {
+func (r *Rooms) add(s *stayLog, peak int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	r.Rooms++
 	r.Passes += len(s.all) + len(s.past)
 	r.Renewals += s.renewals
 	r.Owners += s.owners
-	r.Most, r.Slots = max(r.Most, most), s.most
+	r.Most, r.Slots = max(r.Most, peak), s.slots
 }
 
-// OK reports whether every promise was kept and no client met an error. How long a gap is depends on the machine as
-// well.
+// OK reports whether all guarantees held and no client received an unexpected error. It ignores the gaps, which depend
+// on the machine.
 func (r *Report) OK() bool { return len(r.Wrong) == 0 && len(r.Errors) == 0 }
 
-// add takes a deployment's crowd into the report.
+// add adds a deployment's counts and errors to the report.
 func (r *Report) add(d *deployment) {
 	r.Operations += d.crowd.ops.Load()
 	if !d.needs.lossy() { // a history with lost commits is not checked
 		r.Checked += d.history.operations()
 		r.Seats += d.history.seatsTouched()
-		d.crowd.money.count(r.Refunds.add)
+		d.crowd.refunds.count(r.Refunds.add)
 	}
-	d.book.mu.Lock()
-	defer d.book.mu.Unlock()
+	d.tally.mu.Lock()
+	defer d.tally.mu.Unlock()
 	if r.Met == nil {
 		r.Met = map[string]int{}
 	}
-	for what, n := range d.book.met {
+	for what, n := range d.tally.met {
 		r.Met[what] += n
 	}
-	r.Errors = append(r.Errors, d.book.errors...)
+	r.Errors = append(r.Errors, d.tally.errors...)
 }
 
-// Write prints the report for people.
+// Write prints the report as text.
 func (r *Report) Write(w io.Writer) {
 	ms := func(d time.Duration) string { return fmt.Sprintf("%d ms", d.Milliseconds()) }
 	fmt.Fprintf(w, "\n%s\n\n%-18s %10s %10s %10s %7s %10s %8s  %-5s  %s\n", r.Machine,
@@ -183,7 +183,7 @@ func (r *Report) Write(w io.Writer) {
 	}
 }
 
-// machine names where it ran.
+// machine describes the hardware and the Go version.
 func machine() string {
 	model := runtime.GOARCH
 	if text, err := os.ReadFile("/proc/cpuinfo"); err == nil {

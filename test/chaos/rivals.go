@@ -13,13 +13,13 @@ import (
 
 // target is a seat whose sale the ledger loses.
 type target struct {
-	hold         held
+	hold         heldSeats
 	holdSurvives bool
 }
 
 func (t target) seat() string { return t.hold.labels()[0] }
 
-// rivals are buyers that keep trying to buy the targets, one rival for each. None of them may ever succeed.
+// rivals are buyers that keep trying to buy the lost seats, one rival per target. None of them may succeed.
 type rivals struct {
 	stop     func()
 	attempts []atomic.Int64 // completed, by rival
@@ -38,7 +38,7 @@ func (d *deployment) startRivals(ctx context.Context, targets []target) *rivals 
 	options := d.ops().options
 	options.Retry = shop.Once
 	options.Seen = func(a shop.Answer) {
-		if d.ops().judge(a); shop.Is(a.Err, haltedProblem) && unavailable(a.Status) {
+		if d.ops().classify(a); shop.Is(a.Err, haltedProblem) && unavailable(a.Status) {
 			r.halted.Store(true)
 		}
 	}
@@ -66,7 +66,7 @@ func (r *rivals) holdAgain(ctx context.Context, c *shop.Client, b *buyer, t targ
 	}
 	if h, err := c.Hold(ctx, eventSlug, shop.Wish{Items: []shop.WishItem{{Seat: t.seat()}}}); err == nil {
 		r.win(t)
-		b.buy(ctx, held{Hold: h})
+		b.buy(ctx, heldSeats{Hold: h})
 	}
 }
 

@@ -17,29 +17,29 @@ import (
 	"ticketrush/ledger/reconcile"
 )
 
-// Options says what is run.
+// Options configures a run.
 type Options struct {
-	// Stockd is the program of the nodes. Caddy and Caddyfile are the edge's; without Caddy its part is played by the
-	// client that it is made of.
+	// Stockd and Caddy are the paths of the executables, and Caddyfile is the edge's configuration. If Caddy is empty,
+	// package client takes the place of the edge.
 	Stockd, Caddy, Caddyfile string
-	// Before is the program of the nodes in the version before, for the fault upgrade.
+	// Before is the path of the previous version's stockd, for the "upgrade" fault.
 	Before string
 	// Patroni enables the faults that need patroni and etcd in PATH.
 	Patroni bool
-	// Faults are the names of those to make. Default: all.
+	// Faults lists the names of the faults to inject. Default: all.
 	Faults []string
-	// Seconds is how long the crowd buys at least: the faults are made again until then. Default: 60.
+	// Seconds is the minimum duration of the load. The faults repeat until it has elapsed. Default: 60.
 	Seconds int
 	// Buyers is the number of clients. Default: 96.
 	Buyers int
-	// Rate is how many operations begin per second at most; Gentle the same for faults that are planned, whose short gaps
-	// would drown in the queues of a machine at its limit. Defaults: 4,000 and 400.
+	// Rate limits the operations per second. Gentle is the lower limit for faults with short gaps, which queueing on a
+	// saturated machine would hide. Defaults: 4,000 and 400.
 	Rate, Gentle int
-	// OpsMax bounds the operations of one deployment, and with them the memory of the history. Default: 3,000,000.
+	// OpsMax limits the operations per deployment, and thus the history's memory use. Default: 3,000,000.
 	OpsMax int64
-	// Logs is a folder that gets what nodes, edge and Postgres said. Default: it is thrown away.
+	// Logs is the directory that receives the logs of the nodes, the edge and Postgres. By default they are discarded.
 	Logs string
-	// Out gets what happens. Default: nothing.
+	// Out receives progress messages. By default they are discarded.
 	Out io.Writer
 }
 
@@ -55,8 +55,8 @@ func (o Options) withDefaults() Options {
 	return o
 }
 
-// choose finds the faults by their names.
-func choose(names []string) ([]Fault, error) {
+// selectFaults returns the named faults, or all faults if names is empty.
+func selectFaults(names []string) ([]Fault, error) {
 	all := Faults()
 	if len(names) == 0 {
 		return all, nil
@@ -69,18 +69,18 @@ func choose(names []string) ([]Fault, error) {
 			for _, f := range all {
 				known = append(known, f.Name)
 			}
-			return nil, fmt.Errorf("there is no fault %q; there are: %s", name, strings.Join(known, ", "))
+			return nil, fmt.Errorf("unknown fault %q; valid faults are: %s", name, strings.Join(known, ", "))
 		}
 		chosen = append(chosen, all[i])
 	}
 	return chosen, nil
 }
 
-// Run makes the faults and gives the report. An error means that the run itself could not go on; what does not hold is
-// in the report.
+// Run injects the selected faults and returns the report. An error means that the harness itself failed; violated
+// guarantees are listed in the report.
 func Run(ctx context.Context, o Options) (*Report, error) {
 	o = o.withDefaults()
-	faults, err := choose(o.Faults)
+	faults, err := selectFaults(o.Faults)
 	if err != nil {
 		return nil, err
 	}
@@ -98,10 +98,11 @@ func Run(ctx context.Context, o Options) (*Report, error) {
 	return r, nil
 }
 
-// runGroup makes the faults of one need in a deployment of their own, and checks all promises to its crowd.
+// runGroup starts a deployment for faults with the same requirement, injects them for at least the given time, and
+// verifies the guarantees.
 func runGroup(ctx context.Context, o Options, r *Report, group []Fault, least time.Duration) (err error) {
 	d, err := start(ctx, o, group[0].needs)
-	if errors.Is(err, errNotHere) {
+	if errors.Is(err, errUnsupported) {
 		for _, f := range group {
 			r.Lines = append(r.Lines, Line{Fault: f.Name, About: f.About, Skipped: err.Error()})
 		}
@@ -124,7 +125,7 @@ func runGroup(ctx context.Context, o Options, r *Report, group []Fault, least ti
 			if round == 0 && i == len(group)/2 && !d.needs.lossy() {
 				f = d.withCancellation(f)
 			}
-			line, err := d.make(ctx, o.Out, f)
+			line, err := d.runFault(ctx, o.Out, f)
 			if err != nil && !d.needs.lossy() && ctx.Err() == nil {
 				err = errors.Join(d.checkNotHalted(ctx), err) // a halt is the likely cause
 			}
@@ -147,12 +148,12 @@ func runGroup(ctx context.Context, o Options, r *Report, group []Fault, least ti
 	return d.verify(ctx, o.Out, r)
 }
 
-// errViolated wraps a broken guarantee after which a deployment cannot continue.
+// errViolated is wrapped by violations after which a deployment cannot continue.
 var errViolated = errors.New("guarantee violated")
 
-// abort stops the crowd after errViolated, and reports what the violation means for the tickets.
+// abort stops the crowd after errViolated, and checks the violation's effect on the tickets.
 func (d *deployment) abort(ctx context.Context, r *Report) {
-	r.add(d) // before the crowd is cut off, which fails its calls
+	r.add(d) // first, because aborting the crowd fails its calls
 	d.stopCrowd()
 	ctx, cancel := context.WithTimeout(ctx, 30*time.Second) // the nodes may be unavailable
 	defer cancel()
@@ -161,10 +162,10 @@ func (d *deployment) abort(ctx context.Context, r *Report) {
 	}
 }
 
-// calm is how long the crowd is watched before a fault, to tell what the fault adds.
-const calm = 2 * time.Second
+// baselineDuration is how long gaps and throughput are measured before each fault, for comparison.
+const baselineDuration = 2 * time.Second
 
-// reset begins a measurement of the gaps.
+// reset starts a new gap measurement.
 func (d *deployment) reset() {
 	now := time.Now()
 	d.frozen = nil
@@ -172,10 +173,10 @@ func (d *deployment) reset() {
 	d.nodes.reset(now)
 }
 
-// measured are the longest gaps of a measurement.
+// measured holds the longest gaps at the edge and at the nodes.
 type measured struct{ edge, nodes gap }
 
-// freeze ends the measurement of the gaps.
+// freeze ends the gap measurement, unless it has already ended.
 func (d *deployment) freeze() {
 	if d.frozen != nil {
 		return
@@ -184,8 +185,8 @@ func (d *deployment) freeze() {
 	d.frozen = &measured{edge: d.edge.longest(now), nodes: d.nodes.longest(now)}
 }
 
-// make makes one fault and measures it.
-func (d *deployment) make(ctx context.Context, out io.Writer, f Fault) (line Line, err error) {
+// runFault measures a baseline, injects one fault, and returns its measurements.
+func (d *deployment) runFault(ctx context.Context, out io.Writer, f Fault) (line Line, err error) {
 	if err := d.ready(ctx); err != nil {
 		return line, err
 	}
@@ -195,7 +196,7 @@ func (d *deployment) make(ctx context.Context, out io.Writer, f Fault) (line Lin
 	}
 	d.reset()
 	ops, since := d.crowd.ops.Load(), time.Now()
-	if err := shop.Sleep(ctx, calm); err != nil {
+	if err := shop.Sleep(ctx, baselineDuration); err != nil {
 		return line, err
 	}
 	line = Line{Fault: f.Name, About: f.About, Rate: float64(d.crowd.ops.Load()-ops) / time.Since(since).Seconds()}
@@ -204,7 +205,7 @@ func (d *deployment) make(ctx context.Context, out io.Writer, f Fault) (line Lin
 	fmt.Fprintf(out, "· %s %s: %s (%.0f operations/s before it)\n", time.Now().UTC().Format("15:04:05.000"),
 		f.Name, f.About, line.Rate)
 	d.reset()
-	errorsBefore := d.book.count("errors")
+	errorsBefore := d.tally.count("errors")
 	d.outcome = Failover{}
 	took, err := f.run(ctx, d)
 	if err == nil && !d.needs.lossy() {
@@ -219,11 +220,11 @@ func (d *deployment) make(ctx context.Context, out io.Writer, f Fault) (line Lin
 	d.freeze()
 	line.Edge, line.Nodes = d.frozen.edge.length, d.frozen.nodes.length
 	line.Took, line.Bound = took, f.bound+took
-	line.Errors = d.book.count("errors") - errorsBefore
-	if d.door != nil {
-		line.LetIn, line.Closed = d.door.let, d.door.longest
+	line.Errors = d.tally.count("errors") - errorsBefore
+	if d.admissions != nil {
+		line.LetIn, line.Closed = d.admissions.admitted, d.admissions.longest
 		fmt.Fprintf(out, "  %d people let in at the edge, nobody for %v\n", line.LetIn, line.Closed.Round(time.Millisecond))
-		d.door = nil
+		d.admissions = nil
 	}
 	if line.Failover = d.outcome; line.Failover != (Failover{}) {
 		fmt.Fprintf(out, "  %v\n", line.Failover)
@@ -239,9 +240,9 @@ func (d *deployment) make(ctx context.Context, out io.Writer, f Fault) (line Lin
 	}
 }
 
-// verify ends the crowd and looks whether every promise was kept.
+// verify stops the crowd, waits for background work, and checks all guarantees.
 func (d *deployment) verify(ctx context.Context, out io.Writer, r *Report) error {
-	fmt.Fprintln(out, "· the crowd ends what it has begun")
+	fmt.Fprintln(out, "· waiting for purchases in progress")
 	if d.rooms != nil {
 		d.rooms.finish(ctx, r)
 	}
@@ -253,20 +254,20 @@ func (d *deployment) verify(ctx context.Context, out io.Writer, r *Report) error
 		return err
 	}
 	defer db.Close()
-	fmt.Fprintln(out, "· waiting for money and seats that are on their way back")
-	if err := d.quiet(ctx, db, r); err != nil {
+	fmt.Fprintln(out, "· waiting for refunds and seat releases")
+	if err := d.awaitIdle(ctx, db, r); err != nil {
 		return err
 	}
-	d.judgeMatinee(ctx, r)
+	d.verifyMatinee(ctx, r)
 	if d.organiser != nil {
-		d.organiser.judge(ctx, r)
+		d.organiser.verify(ctx, r)
 	}
-	d.crowd.allReturned()
+	d.crowd.flushReturns()
 	fmt.Fprintln(out, "· reading the ledger")
-	if err := d.find(ctx, db, r); err != nil {
+	if err := d.readFinalSeats(ctx, db, r); err != nil {
 		return err
 	}
-	if err := books(ctx, db, r); err != nil {
+	if err := reconcileLedger(ctx, db, r); err != nil {
 		return err
 	}
 	if err := d.checkNotHalted(ctx); err != nil {
@@ -284,8 +285,9 @@ func (d *deployment) verify(ctx context.Context, out io.Writer, r *Report) error
 	return nil
 }
 
-// books has the ledger checked. That nothing is wrong with the books counts only if there was something in them.
-func books(ctx context.Context, db *ledger.DB, r *Report) error {
+// reconcileLedger runs reconcile and adds its discrepancies to the report. Empty accounts are a failure too, because
+// they would pass trivially.
+func reconcileLedger(ctx context.Context, db *ledger.DB, r *Report) error {
 	report, err := reconcile.Run(ctx, db, reconcile.Options{})
 	if err != nil {
 		return err
@@ -310,12 +312,11 @@ func books(ctx context.Context, db *ledger.DB, r *Report) error {
 	return nil
 }
 
-// quietMax bounds how long money, seats and messages may be under way when nobody does anything any more.
+// quietMax limits how long background work may continue after the crowd has stopped.
 const quietMax = 2 * time.Minute
 
-// quiet waits until all work is done: calls of the outbox, orders that were paid late, and refunds of the cancelled
-// event.
-func (d *deployment) quiet(ctx context.Context, db *ledger.DB, r *Report) error {
+// awaitIdle waits until the outbox, late payments and mass refunds have no pending work.
+func (d *deployment) awaitIdle(ctx context.Context, db *ledger.DB, r *Report) error {
 	d.crowd.matinee.called.Wait()
 	for begin := time.Now(); ; {
 		calls, err := db.OutboxCount(ctx)
@@ -331,8 +332,9 @@ func (d *deployment) quiet(ctx context.Context, db *ledger.DB, r *Report) error 
 			return err
 		}
 		if calls.Dead > 0 || time.Since(begin) > quietMax {
-			r.Wrong = append(r.Wrong, fmt.Sprintf("%d calls were given up, %d are still to be made, after %v; orders paid "+
-				"late: %v; events that are given back: %v", calls.Dead, calls.Waiting, time.Since(begin), late, mass))
+			r.Wrong = append(r.Wrong, fmt.Sprintf("%d outbox jobs are dead and %d pending after %v; orders paid "+
+				"late: %v; open mass refunds: %v",
+				calls.Dead, calls.Waiting, time.Since(begin), late, mass))
 			return nil
 		}
 		if calls.Waiting == 0 && len(late) == 0 && len(mass) == 0 {

@@ -8,8 +8,9 @@ import (
 	"time"
 )
 
-// runRunbook recovers a halted ledger with the commands of docs/operate/high-availability.md, and returns when the event was
-// reopened. It adopts only half of the lost tickets before that, so the quarantine alone must protect the others.
+// runRunbook recovers a halted ledger with the commands of docs/operate/high-availability.md, and returns the time at
+// which the event was reopened. It adopts only half of the lost tickets before reopening, so the quarantine alone must
+// protect the others.
 func (d *deployment) runRunbook(ctx context.Context, rivals *rivals) (reopened time.Time, err error) {
 	if err := d.commands(ctx, "restored --lost --why chaos --wait 90s", "recovery list"); err != nil {
 		return reopened, err
@@ -49,7 +50,7 @@ func (d *deployment) runRunbook(ctx context.Context, rivals *rivals) (reopened t
 	return reopened, nil
 }
 
-// adopt takes lost tickets back into the ledger.
+// adopt restores lost tickets to the ledger with `stockd recovery adopt`.
 func (d *deployment) adopt(ctx context.Context, tickets []receipt) error {
 	if err := d.writeCodes("lost.txt", tickets); err != nil {
 		return err

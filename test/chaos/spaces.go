@@ -10,30 +10,31 @@ import (
 	"strings"
 )
 
-// spaces put each node into a network namespace of its own, joined by a router in another. The router drops packets
-// silently, one way or both, as a broken network does: neither side gets an error. Postgres' socket is a file and is
-// not cut.
+// namespaces puts each node in its own network namespace, connected through a router in another. The router can drop
+// packets silently in either direction, so that neither side gets an error. Postgres uses a Unix socket and is not
+// affected.
 //
 //	node 1 ── 10.213.1.0/30 ──┐
 //	node 2 ── 10.213.2.0/30 ──┼── router ── 10.213.9.0/30 ── this machine: Caddy, the crowd
 //	node 3 ── 10.213.3.0/30 ──┘
-type spaces struct {
-	name string // begins the names of the namespaces
+type namespaces struct {
+	name string // prefix of the namespace names
 	undo [][]string
 }
 
 const (
 	network  = "10.213."
-	outside  = 9 // the number of this machine's own line to the router
+	outside  = 9 // subnet number of the host's link to the router
 	ruleBase = 100
 )
 
-// newSpaces makes them. It needs the right to.
-func newSpaces(ctx context.Context) (s *spaces, err error) {
-	s = &spaces{name: "trc" + strconv.Itoa(os.Getpid()%10000)}
+// newNamespaces creates the namespaces and their links. It returns errUnsupported if that fails, usually for lack of
+// privileges.
+func newNamespaces(ctx context.Context) (s *namespaces, err error) {
+	s = &namespaces{name: "trc" + strconv.Itoa(os.Getpid()%10000)}
 	defer func() {
 		if err != nil {
-			err = errors.Join(fmt.Errorf("%w: make network namespaces: %w", errNotHere, err), s.close())
+			err = errors.Join(fmt.Errorf("%w: make network namespaces: %w", errUnsupported, err), s.close())
 		}
 	}()
 	router := s.name + "r"
@@ -54,9 +55,9 @@ func newSpaces(ctx context.Context) (s *spaces, err error) {
 	return s, ip(ctx, "netns", "exec", router, "sysctl", "-qw", "net.ipv4.ip_forward=1")
 }
 
-func (s *spaces) node(i int) string { return s.name + strconv.Itoa(i) }
+func (s *namespaces) node(i int) string { return s.name + strconv.Itoa(i) }
 
-func (s *spaces) make(ctx context.Context, name string) error {
+func (s *namespaces) make(ctx context.Context, name string) error {
 	if err := ip(ctx, "netns", "add", name); err != nil {
 		return err
 	}
@@ -64,8 +65,8 @@ func (s *spaces) make(ctx context.Context, name string) error {
 	return ip(ctx, "-n", name, "link", "set", "lo", "up")
 }
 
-// connect draws a line from a namespace, or from this machine, to the router.
-func (s *spaces) connect(ctx context.Context, i int, from, router string) error {
+// connect links a namespace to the router with a veth pair. An empty from means the host.
+func (s *namespaces) connect(ctx context.Context, i int, from, router string) error {
 	near, far := fmt.Sprintf("%sv%d", s.name, i), fmt.Sprintf("%sw%d", s.name, i)
 	if err := ip(ctx, "link", "add", near, "type", "veth", "peer", "name", far); err != nil {
 		return err
@@ -96,32 +97,34 @@ func (s *spaces) connect(ctx context.Context, i int, from, router string) error 
 
 func host(i int) string { return fmt.Sprintf("%s%d.2", network, i) }
 
-// hosts are the nodes' addresses.
-func (s *spaces) hosts() (list []string) {
+// hosts returns the nodes' IP addresses.
+func (s *namespaces) hosts() (list []string) {
 	for i := 1; i <= nodes; i++ {
 		list = append(list, host(i))
 	}
 	return list
 }
 
-// prefix runs a node's command line in its namespace.
-func (s *spaces) prefix(node int) []string { return []string{"ip", "netns", "exec", s.node(node + 1)} }
+// prefix returns the command prefix that runs a node in its namespace.
+func (s *namespaces) prefix(node int) []string {
+	return []string{"ip", "netns", "exec", s.node(node + 1)}
+}
 
-// drop loses what goes from one node to another, without a word.
-func (s *spaces) drop(ctx context.Context, from, to int) error {
+// drop silently discards the packets from one node to another.
+func (s *namespaces) drop(ctx context.Context, from, to int) error {
 	return ip(ctx, "-n", s.name+"r", "rule", "add", "pref", strconv.Itoa(ruleBase+10*from+to), "from", host(from+1),
 		"to", host(to+1), "blackhole")
 }
 
-// restore lets it through again.
-func (s *spaces) restore(ctx context.Context, from, to int) error {
+// restore undoes drop.
+func (s *namespaces) restore(ctx context.Context, from, to int) error {
 	return ip(ctx, "-n", s.name+"r", "rule", "del", "pref", strconv.Itoa(ruleBase+10*from+to))
 }
 
-func (s *spaces) close() error {
+func (s *namespaces) close() error {
 	var errs []error
 	for i := len(s.undo) - 1; i >= 0; i-- {
-		// it went with its namespace
+		// A link may already have been deleted with its namespace.
 		if err := ip(context.Background(), s.undo[i]...); err != nil && !strings.Contains(err.Error(), "Cannot find device") {
 			errs = append(errs, err)
 		}

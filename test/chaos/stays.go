@@ -9,36 +9,36 @@ import (
 	"ticketrush/room"
 )
 
-// stays has what the visitors of one room were promised: from when to when they are inside, in the owner's time, Unix
-// milliseconds. Only answers count, so it is the least that the owner has promised. More people inside than slots mean
-// a promise too many.
-type stays struct {
-	most  int   // slots
-	grace int64 // ms for which a slot stays taken after the end of its pass
+// stayLog records the periods for which a room admitted its visitors, in Unix milliseconds of the owner's clock. It
+// contains only acknowledged admissions, so it is a lower bound on the slots in use.
+type stayLog struct {
+	slots int
+	grace int64 // ms that a slot stays taken after its pass expires
 
-	mu       sync.Mutex // guards what follows
+	mu       sync.Mutex // guards the fields below
 	all      map[room.Tid]*stay
-	past     []stay // of visitors whose pass ended before they were let in again
+	past     []stay // earlier stays of readmitted visitors
 	renewals int
-	frontier [2]uint64 // the highest that any edge was answered, by group
+	frontier [2]uint64 // highest value that any edge received, by group
 	edition  uint16
-	fence    uint64 // of the last owner that anybody met
+	fence    uint64 // fencing token of the newest owner seen
 	owners   int
 }
 
-// stay is one visitor's.
+// stay is one admission of a visitor.
 type stay struct {
 	admitted, until int64
 	renewal         uint16
-	left            bool // or asked to leave: nothing is promised any more
+	left            bool // a leave was requested, so the slot may be reused
 }
 
-func newStays(most int, grace int64) *stays {
-	return &stays{most: most, grace: grace, all: map[room.Tid]*stay{}}
+func newStayLog(slots int, grace int64) *stayLog {
+	return &stayLog{slots: slots, grace: grace, all: map[room.Tid]*stay{}}
 }
 
-// let takes the answer to a claim: somebody who is inside already has to be told of the same stay.
-func (s *stays) let(tid room.Tid, in room.Session) error {
+// recordAdmission records a granted claim. It returns an error if the visitor gets a new session while the previous one
+// is valid.
+func (s *stayLog) recordAdmission(tid room.Tid, in room.Session) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	was := s.all[tid]
@@ -47,7 +47,7 @@ func (s *stays) let(tid room.Tid, in room.Session) error {
 		return nil
 	}
 	if was.admitted != in.Admitted && in.Admitted < was.until && !was.left {
-		return fmt.Errorf("%v was let in at %d until %d, and again at %d: two passes", tid,
+		return fmt.Errorf("%v was admitted at %d until %d, and again at %d: two passes", tid,
 			was.admitted, was.until, in.Admitted)
 	}
 	if was.admitted != in.Admitted {
@@ -59,48 +59,50 @@ func (s *stays) let(tid room.Tid, in room.Session) error {
 	return nil
 }
 
-// renewed takes the answer to a renewal.
-func (s *stays) renewed(tid room.Tid, in room.Session) error {
+// renewed records a renewal. It returns an error if the renewal belongs to another session or moves the session
+// backwards.
+func (s *stayLog) renewed(tid room.Tid, in room.Session) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	was := s.all[tid]
 	s.renewals++
 	if in.Admitted != was.admitted || in.Renewal < was.renewal || in.Expires < was.until {
-		return fmt.Errorf("%v was let in at %d until %d with renewal %d, and is renewed as %+v", tid, was.admitted,
+		return fmt.Errorf("%v was admitted at %d until %d with renewal %d, but is renewed as %+v", tid, was.admitted,
 			was.until, was.renewal, in)
 	}
 	was.until, was.renewal = in.Expires, in.Renewal
 	return nil
 }
 
-// leaves records that a visitor is about to leave. From then on the owner may reuse the slot, once all edges know.
-func (s *stays) leaves(tid room.Tid, at int64) {
+// recordLeave records that a visitor is about to leave. The owner may reuse the slot once all edges have been notified.
+func (s *stayLog) recordLeave(tid room.Tid, at int64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	was := s.all[tid]
 	was.left, was.until = true, min(was.until, at)
 }
 
-// lost returns an error if the owner does not know a visitor who has a pass for this moment and some time more.
-func (s *stays) lost(tid room.Tid, at int64) error {
+// checkUnknown is called when the owner does not recognise a visitor. It returns an error if the visitor's pass is
+// still valid at the given time.
+func (s *stayLog) checkUnknown(tid room.Tid, at int64) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if was := s.all[tid]; was != nil && !was.left && at < was.until {
-		return fmt.Errorf("%v was let in at %d until %d, and the room's owner does not know of it at %d", tid,
+		return fmt.Errorf("%v was admitted at %d until %d, but the room's owner does not know the visitor at %d", tid,
 			was.admitted, was.until, at)
 	}
 	return nil
 }
 
-// seen returns the frontier that was shown so far, with its edition; shown takes an answer whose question was asked
-// after that.
-func (s *stays) seen() (edition uint16, frontier [2]uint64, fence uint64) {
+// current returns the latest edition, frontier and fencing token. Read them before a sync and pass the first two to
+// checkSync, which verifies that the response is not older.
+func (s *stayLog) current() (edition uint16, frontier [2]uint64, fence uint64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.edition, s.frontier, s.fence
 }
 
-func (s *stays) shown(edition uint16, before [2]uint64, a *room.Answer) error {
+func (s *stayLog) checkSync(edition uint16, before [2]uint64, a *room.Answer) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if a.Fence > s.fence {
@@ -108,7 +110,7 @@ func (s *stays) shown(edition uint16, before [2]uint64, a *room.Answer) error {
 		s.owners++
 	}
 	if a.Edition != edition && edition != 0 {
-		return fmt.Errorf("edition %d followed edition %d, and nobody began one", a.Edition, edition)
+		return fmt.Errorf("edition %d unexpectedly replaced edition %d", a.Edition, edition)
 	}
 	s.edition = a.Edition
 	for g := range before {
@@ -120,9 +122,9 @@ func (s *stays) shown(edition uint16, before [2]uint64, a *room.Answer) error {
 	return nil
 }
 
-// inside returns the most people who were inside at once, and when. Visitors who left count until their request, others
-// until the end of their pass and the grace after it.
-func (s *stays) inside() (most int, at int64) {
+// peak returns the highest number of simultaneously admitted visitors, and when it occurred. A visitor counts until the
+// leave request, or else until the pass and its grace period have expired.
+func (s *stayLog) peak() (highest int, at int64) {
 	type change struct {
 		at int64
 		by int
@@ -145,21 +147,21 @@ func (s *stays) inside() (most int, at int64) {
 		count(&s.past[i])
 	}
 	s.mu.Unlock()
-	// A slot that is free at a moment may be taken at it.
+	// Sort departures first, because a freed slot may be reused in the same millisecond.
 	slices.SortFunc(changes, func(a, b change) int { return cmp.Or(cmp.Compare(a.at, b.at), cmp.Compare(a.by, b.by)) })
 	now := 0
 	for _, c := range changes {
-		if now += c.by; now > most {
-			most, at = now, c.at
+		if now += c.by; now > highest {
+			highest, at = now, c.at
 		}
 	}
-	return most, at
+	return highest, at
 }
 
-// check is what may never be.
-func (s *stays) check() error {
-	if most, at := s.inside(); most > s.most {
-		return fmt.Errorf("%d people were told that they are inside at %d, and there are %d slots", most, at, s.most)
+// check returns an error if the admitted visitors ever exceeded the slots.
+func (s *stayLog) check() error {
+	if peak, at := s.peak(); peak > s.slots {
+		return fmt.Errorf("%d people were admitted simultaneously at %d, but there are %d slots", peak, at, s.slots)
 	}
 	return nil
 }

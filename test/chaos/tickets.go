@@ -33,8 +33,8 @@ func (r *receipts) add(order string, tickets []shop.Ticket, now time.Time) {
 	}
 }
 
-// giveUp records that the tickets for some seats of an order may be void from now on.
-func (r *receipts) giveUp(order string, seats []string, now time.Time) {
+// markReturned records that the tickets for some seats of an order may be void from now on.
+func (r *receipts) markReturned(order string, seats []string, now time.Time) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for i := range r.all {

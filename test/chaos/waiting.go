@@ -15,38 +15,37 @@ import (
 	roomhost "ticketrush/room/host"
 )
 
-// The waiting rooms at the nodes that visitors come to, beside the buyers: one at each node, so that each fault hurts
-// the owner of one. Passes live for longer than a take-over takes, and slots are few, so that they change hands all the
-// time.
+// The harness opens one waiting room per node, so that every node fault hits a room's owner. Passes outlast a takeover,
+// and slots are few so that they are reused constantly.
 var (
-	waitingSet      = room.Settings{Rate: 20, MaxActive: 12, PassLife: 15 * time.Second, Grace: time.Second}
-	waitingVisitors = 18 // of each room, at once
+	roomSettings    = room.Settings{Rate: 20, MaxActive: 12, PassLife: 15 * time.Second, Grace: time.Second}
+	waitingVisitors = 18 // concurrent visitors per room
 )
 
-// roomTries bounds the names that are tried until each node has a room.
+// roomTries limits the number of room names tried to place one room on each node.
 const roomTries = 24
 
-// waiting is a room at a node with two edges, played by what the edges of Caddy are made of, and its visitors.
-type waiting struct {
+// testRoom is a waiting room owned by a node, with two in-process edges and simulated visitors.
+type testRoom struct {
 	room  *client.Room
 	name  string
-	stays *stays
-	book  *book
+	stays *stayLog
+	tally *tally
 	edges []*waitingEdge
 }
 
-// waitings are all rooms.
-type waitings struct {
-	all     []*waiting
+// testRooms is the set of a deployment's test rooms.
+type testRooms struct {
+	all     []*testRoom
 	clients []*client.Client
 	stop    context.CancelFunc
 	running sync.WaitGroup
 }
 
-// openRooms opens a room at each node, and lets visitors come until finish, or ctx ends.
-func openRooms(ctx context.Context, config client.Config, b *book) (w *waitings, err error) {
-	w = &waitings{}
-	for range 2 { // one for each of the edges
+// openRooms opens a room on each node, and runs its visitors until finish is called or ctx is done.
+func openRooms(ctx context.Context, config client.Config, b *tally) (w *testRooms, err error) {
+	w = &testRooms{}
+	for range 2 { // one client per edge
 		c, err := client.New(config)
 		if err != nil {
 			return w, err
@@ -57,8 +56,8 @@ func openRooms(ctx context.Context, config client.Config, b *book) (w *waitings,
 	ctx, w.stop = context.WithCancel(ctx)
 	at := map[string]bool{}
 	for n := 0; len(at) < nodes && n < roomTries; n++ {
-		one := &waiting{name: fmt.Sprintf("chaos-%d", n), book: b,
-			stays: newStays(waitingSet.MaxActive, waitingSet.Grace.Milliseconds())}
+		one := &testRoom{name: fmt.Sprintf("chaos-%d", n), tally: b,
+			stays: newStayLog(roomSettings.MaxActive, roomSettings.Grace.Milliseconds())}
 		one.room = w.clients[0].Room(one.name)
 		state, err := one.enter(ctx)
 		if err != nil {
@@ -87,12 +86,12 @@ func openRooms(ctx context.Context, config client.Config, b *book) (w *waitings,
 	return w, nil
 }
 
-// enter creates the room, and waits until its owner answers.
-func (o *waiting) enter(ctx context.Context) (state client.RoomState, err error) {
+// enter creates the room and waits until its owner is ready.
+func (o *testRoom) enter(ctx context.Context) (state client.RoomState, err error) {
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
 	for {
-		if _, err = o.room.Enter(ctx, waitingSet); err == nil {
+		if _, err = o.room.Enter(ctx, roomSettings); err == nil {
 			if state, err = o.room.Describe(ctx); err == nil && state.NotReady == "" {
 				return state, nil
 			}
@@ -103,39 +102,39 @@ func (o *waiting) enter(ctx context.Context) (state client.RoomState, err error)
 	}
 }
 
-// watchEvery is how often it is counted who is inside while visitors come.
+// watchEvery is the interval between checks of the slot limit.
 const watchEvery = 2 * time.Second
 
-// watch checks all the time, so that a fault is reported when it happens.
-func (o *waiting) watch(ctx context.Context) {
+// watch checks the slot limit periodically, so that a violation is reported promptly.
+func (o *testRoom) watch(ctx context.Context) {
 	for shop.Sleep(ctx, watchEvery) == nil {
 		if err := o.stays.check(); err != nil {
-			o.wrong(err)
-			return // it would be told again and again
+			o.reportError(err)
+			return // report it only once
 		}
 	}
 }
 
-func (o *waiting) wrong(err error) {
+func (o *testRoom) reportError(err error) {
 	if err != nil {
-		o.book.failed("room %s: %v", o.name, err)
+		o.tally.failed("room %s: %v", o.name, err)
 	}
 }
 
-// finish ends the visits, and adds to the report what they were.
-func (w *waitings) finish(ctx context.Context, r *Report) {
+// finish stops the visitors, runs the final checks, and adds the rooms' counts to the report.
+func (w *testRooms) finish(ctx context.Context, r *Report) {
 	w.stop()
 	w.running.Wait()
 	for _, o := range w.all {
-		o.wrong(o.stays.check())
-		o.known(ctx)
-		most, _ := o.stays.inside()
-		r.Rooms.add(o.stays, most)
+		o.reportError(o.stays.check())
+		o.renewAll(ctx)
+		peak, _ := o.stays.peak()
+		r.Rooms.add(o.stays, peak)
 	}
 }
 
-// known renews the passes of all visitors who have one and did not leave, at the last owner.
-func (o *waiting) known(ctx context.Context) {
+// renewAll renews every valid pass, to check that the current owner still knows it.
+func (o *testRoom) renewAll(ctx context.Context) {
 	o.stays.mu.Lock()
 	alive := map[room.Tid]uint16{}
 	for tid, in := range o.stays.all {
@@ -149,8 +148,8 @@ func (o *waiting) known(ctx context.Context) {
 	}
 }
 
-// close ends what finish did not.
-func (w *waitings) close() {
+// close stops the visitors, if they are still running, and closes the clients.
+func (w *testRooms) close() {
 	w.stop()
 	w.running.Wait()
 	for _, c := range w.clients {
@@ -160,14 +159,14 @@ func (w *waitings) close() {
 
 // waitingEdge is one edge of a room.
 type waitingEdge struct {
-	of    *waiting
+	of    *testRoom
 	owner *client.Room
 
-	mu   sync.Mutex // guards what follows
+	mu   sync.Mutex // guards the fields below
 	edge *room.Edge
 }
 
-// now is the time of the room's owner.
+// now returns the edge's estimate of the owner's time, in Unix milliseconds.
 func (e *waitingEdge) now() int64 {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -180,16 +179,16 @@ func (e *waitingEdge) run(ctx context.Context) {
 		e.mu.Lock()
 		report := e.edge.Report(sent)
 		e.mu.Unlock()
-		edition, frontier, fence := e.of.stays.seen()
+		edition, frontier, fence := e.of.stays.current()
 		answer, err := e.owner.Sync(ctx, &report)
 		switch {
-		case err == nil && answer.Fence >= fence: // else of an owner that was replaced: edges take no notice of it
-			e.of.wrong(e.of.stays.shown(edition, frontier, answer))
+		case err == nil && answer.Fence >= fence: // edges ignore responses from a replaced owner
+			e.of.reportError(e.of.stays.checkSync(edition, frontier, answer))
 			e.mu.Lock()
 			e.edge.Took(sent, time.Now(), &report, answer)
 			e.mu.Unlock()
 		case err != nil && ctx.Err() == nil && !errors.Is(err, roomhost.ErrNotReady):
-			e.of.wrong(fmt.Errorf("sync: %w", err))
+			e.of.reportError(fmt.Errorf("sync: %w", err))
 		}
 		e.mu.Lock()
 		next := e.edge.NextSync(time.Now())
@@ -200,7 +199,7 @@ func (e *waitingEdge) run(ctx context.Context) {
 	}
 }
 
-// join returns the rank of a new visitor; 0 where the edge has not met the owner yet.
+// join returns the rank of a new visitor, or 0 if the edge has not synced with the owner yet.
 func (e *waitingEdge) join(tid room.Tid) (rank uint64) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -208,15 +207,15 @@ func (e *waitingEdge) join(tid room.Tid) (rank uint64) {
 	return rank
 }
 
-// How visitors behave.
+// Timing of the simulated visitors.
 const (
 	claimEvery = 300 * time.Millisecond
 	claimFor   = time.Second
-	stayMost   = 12 * time.Second // then they renew, leave, or go without a word
+	stayMax    = 12 * time.Second // longest pause before an admitted visitor's next action
 )
 
-// visit has one person after the other come, wait, be inside for a while, and go.
-func (o *waiting) visit(ctx context.Context) {
+// visit simulates successive visitors who join, claim a pass, stay for a while and leave.
+func (o *testRoom) visit(ctx context.Context) {
 	for ctx.Err() == nil {
 		var tid room.Tid
 		_, _ = rand.Read(tid[:])
@@ -226,15 +225,15 @@ func (o *waiting) visit(ctx context.Context) {
 			continue
 		}
 		s, ok := o.claim(ctx, tid, rank)
-		for ok && shop.Sleep(ctx, mrand.N(stayMost)) == nil {
+		for ok && shop.Sleep(ctx, mrand.N(stayMax)) == nil {
 			e := o.edges[mrand.IntN(len(o.edges))]
 			switch mrand.IntN(6) {
 			case 0, 1, 2:
-				o.stays.leaves(tid, e.now())
-				_ = e.owner.Leave(ctx, tid) // whatever comes of it, nothing is promised any more
+				o.stays.recordLeave(tid, e.now())
+				_ = e.owner.Leave(ctx, tid) // the stay has ended whether or not this succeeds
 				ok = false
 			case 3:
-				ok = false // the slot is taken until the pass ends
+				ok = false // vanish; the slot stays taken until the pass expires
 			case 4: // another tab
 				s, ok = o.claim(ctx, tid, rank)
 			default:
@@ -244,8 +243,9 @@ func (o *waiting) visit(ctx context.Context) {
 	}
 }
 
-// claim asks until the visitor is inside, at times at both edges at once: there is one pass for one visitor.
-func (o *waiting) claim(ctx context.Context, tid room.Tid, rank uint64) (s room.Session, ok bool) {
+// claim retries until the visitor is admitted. It sometimes claims at both edges concurrently, which must yield a
+// single pass.
+func (o *testRoom) claim(ctx context.Context, tid room.Tid, rank uint64) (s room.Session, ok bool) {
 	for {
 		var got [2]roomhost.Claimed
 		var tasks sync.WaitGroup
@@ -253,10 +253,10 @@ func (o *waiting) claim(ctx context.Context, tid room.Tid, rank uint64) (s room.
 			tasks.Go(func() {
 				c, err := o.edges[i].owner.Claim(ctx, room.Claim{Tid: tid, Rank: rank, Until: time.Now().Add(claimFor)})
 				if err != nil && ctx.Err() == nil && !errors.Is(err, roomhost.ErrNotReady) {
-					o.wrong(fmt.Errorf("claim: %w", err))
+					o.reportError(fmt.Errorf("claim: %w", err))
 				}
 				if err == nil && c.Granted {
-					o.wrong(o.stays.let(tid, c.Session))
+					o.reportError(o.stays.recordAdmission(tid, c.Session))
 					got[i] = c
 				}
 			})
@@ -273,17 +273,17 @@ func (o *waiting) claim(ctx context.Context, tid room.Tid, rank uint64) (s room.
 	}
 }
 
-// renew prolongs a pass. A refusal while an answered pass lives means that it was lost.
-func (o *waiting) renew(ctx context.Context, e *waitingEdge, tid room.Tid, renewal uint16) (s room.Session, ok bool) {
+// renew renews a pass. A rejection of a valid, acknowledged pass means that the owner has lost it.
+func (o *testRoom) renew(ctx context.Context, e *waitingEdge, tid room.Tid, renewal uint16) (s room.Session, ok bool) {
 	s, err := e.owner.Renew(ctx, tid, renewal, 0)
 	switch {
 	case err == nil:
-		o.wrong(o.stays.renewed(tid, s))
+		o.reportError(o.stays.renewed(tid, s))
 		return s, true
 	case errors.Is(err, room.ErrNotInside), errors.Is(err, room.ErrOldPass):
-		o.wrong(o.stays.lost(tid, e.now()+time.Second.Milliseconds())) // its clock may be wrong by as much
+		o.reportError(o.stays.checkUnknown(tid, e.now()+time.Second.Milliseconds())) // allow a second of clock error
 	case ctx.Err() == nil && !errors.Is(err, roomhost.ErrNotReady):
-		o.wrong(fmt.Errorf("renew: %w", err))
+		o.reportError(fmt.Errorf("renew: %w", err))
 	}
 	return s, false
 }

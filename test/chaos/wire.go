@@ -14,36 +14,36 @@ import (
 	"ticketrush/client/shop"
 )
 
-// wire is a way to the API: through the edge, or straight to the nodes.
-type wire struct {
+// endpoint is a route to the API, either through the edge or directly to the nodes.
+type endpoint struct {
 	name    string
 	options shop.Options
 	gaps    *gaps
-	book    *book
-	pace    *pace
-	outage  time.Duration          // how long a call may take in addition to patience
-	pass    atomic.Pointer[string] // of the waiting room, where there is one
+	tally   *tally
+	pace    *rateLimiter
+	outage  time.Duration          // time allowed for a call in addition to callTimeLimit
+	pass    atomic.Pointer[string] // the waiting room pass, if one is needed
 }
 
-// book counts what clients met.
-type book struct {
-	mu     sync.Mutex // guards what follows
+// tally counts client observations by kind, and collects unexpected errors.
+type tally struct {
+	mu     sync.Mutex // guards the fields below
 	met    map[string]int
-	errors []string // what a client that obeys the rules should never see
+	errors []string // errors that a correct client should never receive
 }
 
-func newBook() *book { return &book{met: map[string]int{}} }
+func newTally() *tally { return &tally{met: map[string]int{}} }
 
-func (b *book) note(what string) {
+func (b *tally) note(what string) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.met[what]++
 }
 
-// errorsMax bounds the errors that are kept with their words.
+// errorsMax limits the number of error messages kept.
 const errorsMax = 50
 
-func (b *book) failed(format string, args ...any) {
+func (b *tally) failed(format string, args ...any) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.met["errors"]++
@@ -52,21 +52,21 @@ func (b *book) failed(format string, args ...any) {
 	}
 }
 
-func (b *book) count(what string) int {
+func (b *tally) count(what string) int {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return b.met[what]
 }
 
-// patience is how long a call may take before the run fails, although the client goes on.
-const patience = 20 * time.Second
+// callTimeLimit is the duration after which a call counts as a failure of the run. The call is not cancelled.
+const callTimeLimit = 20 * time.Second
 
-// ask makes a call as a new client, which ends without an answer only with ctx. It measures for how long a segment
-// gives no answer; 0 is no segment.
-func (w *wire) ask(ctx context.Context, segment int, call func(*shop.Client) error) error {
-	w.pace.turn(ctx)
+// call runs the given function with a new client that retries until it gets a final response or ctx is done. The call
+// counts towards the gaps of segment, unless that is 0.
+func (w *endpoint) call(ctx context.Context, segment int, call func(*shop.Client) error) error {
+	w.pace.wait(ctx)
 	o, last := w.options, shop.Answer{}
-	o.Retry, o.Seen = persist, func(a shop.Answer) { last = a; w.judge(a) }
+	o.Retry, o.Seen = retryForever, func(a shop.Answer) { last = a; w.classify(a) }
 	if pass := w.pass.Load(); pass != nil {
 		o.Pass = *pass
 	}
@@ -76,51 +76,52 @@ func (w *wire) ask(ctx context.Context, segment int, call func(*shop.Client) err
 	}
 	err := call(shop.New(o))
 	now := time.Now()
-	w.book.note("answers at the " + w.name)
+	w.tally.note("answers at the " + w.name)
 	if segment != 0 {
 		w.gaps.end(segment, err == nil, now)
 	}
-	if took := now.Sub(begin); took > patience+w.outage && ctx.Err() == nil {
-		w.book.failed("%s: %s %s took %v", w.name, last.Call.Method, last.Call.Path, took.Round(time.Millisecond))
+	if took := now.Sub(begin); took > callTimeLimit+w.outage && ctx.Err() == nil {
+		w.tally.failed("%s: %s %s took %v", w.name, last.Call.Method, last.Call.Path, took.Round(time.Millisecond))
 	}
 	return err
 }
 
-// persist is the API's retry policy without its end, and without longer and longer waits.
-func persist(a shop.Answer) (wait time.Duration, again bool) {
+// retryForever is shop.Retry without its limits and without growing backoff.
+func retryForever(a shop.Answer) (wait time.Duration, again bool) {
 	a.Try, a.Took = 0, 0
 	return shop.Retry(a)
 }
 
-// judge counts what a client met, and what none should.
-func (w *wire) judge(a shop.Answer) {
+// classify counts a response as a transient condition, or records it as a failure if a correct client should never
+// receive it.
+func (w *endpoint) classify(a shop.Answer) {
 	p := a.Problem()
 	switch {
 	case a.Status == 0:
-		w.book.note("connection")
+		w.tally.note("connection")
 	case p == nil && a.Err != nil, a.Status >= http.StatusInternalServerError && !unavailable(a.Status),
 		a.Status == http.StatusBadRequest, a.Status == http.StatusMisdirectedRequest,
 		a.Status == http.StatusUnprocessableEntity:
-		w.book.failed("%s: %s %s: %v", w.name, a.Call.Method, a.Call.Path, a.Err)
+		w.tally.failed("%s: %s %s: %v", w.name, a.Call.Method, a.Call.Path, a.Err)
 	case unavailable(a.Status), a.Status == http.StatusTooManyRequests, a.Status == http.StatusTooEarly,
 		shop.Is(a.Err, "key-in-flight"):
-		w.book.note(strings.Replace(p.Kind(), "none", p.Title, 1))
+		w.tally.note(strings.Replace(p.Kind(), "none", p.Title, 1))
 	}
 }
 
-// unavailable reports a status that says "not now".
+// unavailable reports whether status is 502, 503 or 504.
 func unavailable(status int) bool {
 	return status == http.StatusBadGateway || status == http.StatusServiceUnavailable ||
 		status == http.StatusGatewayTimeout
 }
 
-// refusal returns the problem that the API answered, or nil.
-func refusal(err error) *shop.Problem {
+// problemOf returns the API problem that err wraps, or nil.
+func problemOf(err error) *shop.Problem {
 	p, _ := errors.AsType[*shop.Problem](err)
 	return p
 }
 
-// balancer sends each request to one of some nodes.
+// balancer sends each request to a random node.
 type balancer struct {
 	http.RoundTripper
 	hosts []string

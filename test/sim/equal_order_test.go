@@ -84,7 +84,7 @@ func (p *pair) randomFact(pay Payment) {
 		f.Amount++
 	}
 	f.ID = fmt.Sprint(f.Ref, ":", f.Kind, rapid.IntRange(0, 2).Draw(p.T, "message"))
-	if _, told := p.sim.facts[f.ID]; told { // a duplicate has the same content
+	if _, known := p.sim.facts[f.ID]; known { // a duplicate has the same content
 		f.Amount = pay.Amount
 	}
 	p.applyFact(f, now)

@@ -152,7 +152,7 @@ func (w *World) retryLostPayments(times int) {
 	}
 }
 
-// recoveryMax is how long after the faults the detection of a loss and the recovery may take.
+// recoveryMax is the time allowed after the faults to detect a loss and recover from it.
 const recoveryMax = 8 * time.Second
 
 // endAfterLoss ends a run in which a copy has replaced the ledger, or sales were halted: every loss that a process

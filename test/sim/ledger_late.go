@@ -59,7 +59,7 @@ func (l *Ledger) lateBegin(o *Order, p *Payment, captured bool, now int64) (bool
 
 // applyLateFact applies a provider event to a payment whose order is looking for seats. Its second result is false for
 // any other payment.
-func (l *Ledger) applyLateFact(o *Order, p *Payment, kind string, now int64) (code int16, told bool, err error) {
+func (l *Ledger) applyLateFact(o *Order, p *Payment, kind string, now int64) (code int16, handled bool, err error) {
 	r := l.lates[p.ID]
 	if r == nil || !r.Open() {
 		return 0, false, nil

@@ -167,7 +167,7 @@ func (l *Ledger) take(facts []Fact, pins map[uuid.UUID]int, now int64) ([]Verdic
 		if p != nil {
 			out[i].Order = p.OrderID
 		}
-		if code, told := l.facts[f.ID]; told {
+		if code, known := l.facts[f.ID]; known {
 			out[i].Code, out[i].Again = code, true
 			continue
 		}
@@ -192,7 +192,7 @@ func (l *Ledger) take(facts []Fact, pins map[uuid.UUID]int, now int64) ([]Verdic
 // apply applies a provider event to a known payment.
 func (l *Ledger) apply(p *Payment, f Fact, pins int, now int64) (int16, error) {
 	o := l.orders[p.OrderID]
-	if code, told, err := l.applyLateFact(o, p, f.Kind, now); told || err != nil {
+	if code, handled, err := l.applyLateFact(o, p, f.Kind, now); handled || err != nil {
 		return code, err
 	}
 	switch {

@@ -1,5 +1,5 @@
-// Command cmd is `make chaos`: it breaks a real deployment under load and exits with 0 only when every promise was
-// kept.
+// Command cmd implements `make chaos`. It injects faults into a real deployment under load, and exits with status 0
+// only if all guarantees held.
 package main
 
 import (
@@ -25,20 +25,20 @@ func main() {
 func run(ctx context.Context) int {
 	o := chaos.Options{Out: os.Stderr}
 	var faults string
-	flag.StringVar(&o.Stockd, "stockd", "bin/stockd", "the program of the nodes")
+	flag.StringVar(&o.Stockd, "stockd", "bin/stockd", "path of the stockd executable")
 	flag.StringVar(&o.Before, "before", "",
-		"the program of the nodes in the version before, for the fault upgrade; scripts/before.sh REF builds it")
+		"path of the previous version's stockd, for the upgrade fault; scripts/before.sh REF builds it")
 	flag.StringVar(&o.Caddy, "caddy", "bin/caddy",
-		"the edge, as ./xcaddy.sh builds it; empty: the client that it is made of plays its part")
-	flag.StringVar(&o.Caddyfile, "caddyfile", "Caddyfile", "the edge's configuration")
+		"path of the Caddy built by ./xcaddy.sh; if empty, the Go client replaces the edge")
+	flag.StringVar(&o.Caddyfile, "caddyfile", "Caddyfile", "path of the edge's Caddyfile")
 	flag.BoolVar(&o.Patroni, "patroni", false, "include the Patroni faults; scripts/need-patroni.sh installs it")
-	flag.IntVar(&o.Seconds, "seconds", 60, "how long the crowd buys at least: the faults are made again until then")
-	flag.IntVar(&o.Buyers, "buyers", 96, "how many clients buy at the same time")
-	flag.IntVar(&o.Rate, "rate", 4000, "how many operations begin per second at most")
-	flag.IntVar(&o.Gentle, "gentle", 400, "the same for faults that are planned")
-	flag.StringVar(&faults, "faults", "", "which faults, separated by commas; empty: all")
-	flag.StringVar(&o.Logs, "logs", "", "a folder that gets what nodes, edge and Postgres said; it may not be there yet")
-	list := flag.Bool("list", false, "list the faults and end")
+	flag.IntVar(&o.Seconds, "seconds", 60, "minimum duration of the load; the faults repeat until then")
+	flag.IntVar(&o.Buyers, "buyers", 96, "number of concurrent buyers")
+	flag.IntVar(&o.Rate, "rate", 4000, "maximum operations per second")
+	flag.IntVar(&o.Gentle, "gentle", 400, "maximum operations per second during faults with short gaps")
+	flag.StringVar(&faults, "faults", "", "comma-separated faults to inject (default all)")
+	flag.StringVar(&o.Logs, "logs", "", "new directory for the logs of the nodes, the edge and Postgres")
+	list := flag.Bool("list", false, "list the faults and exit")
 	flag.Parse()
 	if *list {
 		for _, f := range chaos.Faults() {

@@ -118,9 +118,9 @@ func (w *World) compareShares() *Match {
 		cfg.Against, cfg.Each = baseline, 0
 		alone := newWorld(cfg)
 		alone.run()
-		theirs, ours := alone.arrivals(), w.arrivals()
-		span := theirs[len(theirs)*9/10] - theirs[0]
-		m.Fans, m.Fair = countAfterWarmUp(ours, span), float64(countAfterWarmUp(theirs, span))
+		control, actual := alone.arrivals(), w.arrivals()
+		span := control[len(control)*9/10] - control[0]
+		m.Fans, m.Fair = countAfterWarmUp(actual, span), float64(countAfterWarmUp(control, span))
 	case Farm, Campers:
 		if m.Bound = farmShare; w.cfg.Against == Campers {
 			m.Bound = campShare
@@ -130,15 +130,15 @@ func (w *World) compareShares() *Match {
 		if len(fans) > 0 {
 			until = fans[len(fans)*9/10]
 		}
-		ours, _ := slices.BinarySearch(fans, until+1)
-		theirs, _ := slices.BinarySearch(foes, until+1)
+		fanPasses, _ := slices.BinarySearch(fans, until+1)
+		botPasses, _ := slices.BinarySearch(foes, until+1)
 		all := 0
 		for i := range w.people {
 			if !w.people[i].hostile {
 				all++
 			}
 		}
-		m.Fans, m.Fair = ours, float64(ours+theirs)*float64(all)/float64(len(w.people))
+		m.Fans, m.Fair = fanPasses, float64(fanPasses+botPasses)*float64(all)/float64(len(w.people))
 	}
 	m.Share = float64(m.Fans) / max(1, m.Fair)
 	return m
