@@ -237,7 +237,7 @@ var table = []mutant{
 		new: "	if errors.Is(err, ErrNotFound) {\n		_, err = s.CaptureFail(",
 	},
 	{
-		name: "known-orphan-goes-back", file: "stockd/order/steps/reversal.go", // may have paid its order
+		name: "known-orphan-goes-back", file: "stockd/order/steps/reversal.go", // reverses a payment that may have paid its order
 		old: "	case p != nil:\n", new: "	case p != nil && !b.Posted:\n",
 	},
 	{
@@ -246,7 +246,7 @@ var table = []mutant{
 		new: "	_ = key\n",
 	},
 	{
-		name: "stopped-without-a-void", file: "stockd/order/steps/overdue.go", // the buyer can still pay
+		name: "stopped-without-a-void", file: "stockd/order/steps/overdue.go", // an abandoned payment can still succeed
 		old: "	if err := from.Void(ctx, p.ProviderRef); err != nil {", new: "	_ = from\n	if err := ctx.Err(); err != nil {",
 	},
 	{
