@@ -110,7 +110,7 @@ func (c *checker) checkRefundsSent(id uuid.UUID) {
 func (c *checker) checkJobs(jobs []Job) {
 	for _, job := range jobs {
 		if r := c.w.ledger.lates[job.Payment]; job.Topic == steps.TopicVoid && r != nil && r.Open() {
-			c.w.fail("M2: order %.8v looks for seats, and its payment is to be voided", r.Order)
+			c.w.fail("M2: the payment of order %.8v is being voided while it needs seats", r.Order)
 		}
 	}
 }

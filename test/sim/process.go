@@ -319,7 +319,7 @@ func (p *process) nudge(e owner.Nudge) {
 func (p *process) reply(r owner.Reply) {
 	then := p.waiters[r.ID]
 	if then == nil {
-		p.w.fail("request %d of %s is answered twice", r.ID, p.name)
+		p.w.fail("request %d of %s got two replies", r.ID, p.name)
 		return
 	}
 	delete(p.waiters, r.ID)

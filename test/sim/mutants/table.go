@@ -237,7 +237,7 @@ var table = []mutant{
 		new: "	if errors.Is(err, ErrNotFound) {\n		_, err = s.CaptureFail(",
 	},
 	{
-		name: "known-orphan-goes-back", file: "stockd/order/steps/reversal.go", // reverses a payment that may have paid its order
+		name: "known-orphan-goes-back", file: "stockd/order/steps/reversal.go", // the payment may have paid its order
 		old: "	case p != nil:\n", new: "	case p != nil && !b.Posted:\n",
 	},
 	{
