@@ -159,6 +159,7 @@ func TestJournalBecomesVolumesDuringASale(t *testing.T) {
 // Migrating a released ledger keeps every journal row without rewriting the table, and new sales go to a new volume.
 // Package order tests sales from the existing events of the same ledgers.
 func TestReleasedJournalsBecomeVolumes(t *testing.T) {
+	testkit.NeedPostgres(t)
 	t.Parallel()
 	dumps, _ := filepath.Glob("testdata/released/*.sql.gz") // the only error is a bad pattern
 	if len(dumps) < 2 {
