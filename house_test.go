@@ -203,14 +203,14 @@ type source struct {
 	generated bool
 }
 
-// sources returns all Go files of the project. Tests share the result and must not modify it.
+// sources returns all Go files of the project. Tests share the syntax trees and must not modify them.
 func sources(t *testing.T) []source {
 	t.Helper()
 	all, err := parseSources()
 	if err != nil {
 		t.Fatal(err)
 	}
-	return all
+	return slices.Clone(all)
 }
 
 var parseSources = sync.OnceValues(func() ([]source, error) {
