@@ -85,7 +85,7 @@ func (d *Service) Close(ctx context.Context, o CloseOptions) ([]Closed, *reconci
 				return done, nil, err
 			}
 		}
-		report, err := d.reconcile(ctx)
+		report, err := d.reconciler.run(ctx)
 		if err != nil {
 			return done, nil, err
 		}

@@ -105,7 +105,7 @@ func (d *Service) CheckPublished(ctx context.Context, text []byte, key note.Veri
 	if err != nil {
 		return 0, err
 	}
-	roots, err := d.closedRoots(ctx)
+	roots, err := d.reconciler.closedRoots(ctx)
 	if err != nil {
 		return 0, err
 	}

@@ -21,29 +21,31 @@ type store interface {
 	OtherProviders(ctx context.Context) (bool, error)
 }
 
+// reconciler binds the functions of package reconcile to a ledger.
+type reconciler struct {
+	run         func(context.Context) (*reconcile.Report, error)
+	closedRoots func(context.Context) (map[string]reconcile.ClosedRoot, error)
+}
+
 // Service performs finance operations on a ledger. It is safe for concurrent use.
 type Service struct {
-	ledger store
-	pool   *sql.DB
-
-	// The functions of package reconcile, bound to the ledger.
-	reconcile   func(context.Context) (*reconcile.Report, error)
-	closedRoots func(context.Context) (map[string]reconcile.ClosedRoot, error)
+	ledger     store
+	pool       *sql.DB
+	reconciler *reconciler
 
 	organiser string // restricts queries to one organiser's events; "" means all
 }
 
 // New returns the service for an open ledger. It is valid until the ledger is closed.
 func New(l *ledger.DB) *Service {
-	return &Service{
-		ledger: l, pool: l.SQL(),
-		reconcile: func(ctx context.Context) (*reconcile.Report, error) {
+	return &Service{ledger: l, pool: l.SQL(), reconciler: &reconciler{
+		run: func(ctx context.Context) (*reconcile.Report, error) {
 			return reconcile.Run(ctx, l, reconcile.Options{})
 		},
 		closedRoots: func(ctx context.Context) (map[string]reconcile.ClosedRoot, error) {
 			return reconcile.ClosedRoots(ctx, l)
 		},
-	}
+	}}
 }
 
 // Of returns a copy whose Overview, Detail and Export are restricted to one organiser's events; "" means all.
