@@ -68,7 +68,7 @@ func handlerWithAccounts(t *testing.T, a Accounts, keys ...string) *Handler {
 	}
 	h := &Handler{Room: "demo", keeper: line.New("demo", "edge"), shared: &sharedRoom{accounts: known}}
 	storage := &certmagic.FileStorage{Path: t.TempDir()}
-	h.keeper.Start(line.Keeping{Settings: room.Settings{}.WithDefaults(), Storage: storage}, ring, zap.NewNop())
+	h.keeper.Start(line.RoomConfig{Settings: room.Settings{}.WithDefaults(), Storage: storage}, ring, zap.NewNop())
 	t.Cleanup(func() { _ = h.keeper.Destruct() })
 	return h
 }
@@ -173,18 +173,18 @@ func TestAccountsConfiguration(t *testing.T) {
 	good := strings.Replace(accountShop, "KEYS", siteKeysFile(t), 1)
 	changed := func(old, other string) string { return strings.Replace(good, old, other, 1) }
 	bad := map[string]string{
-		"no such file":             strings.Replace(accountShop, "KEYS", "/nowhere/account.jwks", 1),
-		"want a JWK set":           strings.Replace(accountShop, "KEYS", e.write("no.jwks", "keys"), 1),
-		"accounts takes one":       strings.Replace(accountShop, "KEYS", "", 1),
-		"required needs sign_in":   changed("sign_in /login?from=sale", ""),
-		"sign_in login: want the":  changed("sign_in /login?from=sale", "sign_in login"),
-		"sign_in /: want the":      changed("sign_in /login?from=sale", "sign_in /"),
-		"sign_in //evil: want the": changed("sign_in /login?from=sale", "sign_in //evil"),
-		"such as: since created":   changed("required", "since created_at 01.11.2026"),
-		"since takes the name":     changed("required", "since 2026-11-01"),
-		"required is specified twice":  changed("required", "required\nrequired"),
-		"unrecognized subdirect":   changed("required", "requires"),
-		"wrong argument count":     changed("required", "required yes"),
+		"no such file":                strings.Replace(accountShop, "KEYS", "/nowhere/account.jwks", 1),
+		"want a JWK set":              strings.Replace(accountShop, "KEYS", e.write("no.jwks", "keys"), 1),
+		"accounts takes one":          strings.Replace(accountShop, "KEYS", "", 1),
+		"required needs sign_in":      changed("sign_in /login?from=sale", ""),
+		"sign_in login: want the":     changed("sign_in /login?from=sale", "sign_in login"),
+		"sign_in /: want the":         changed("sign_in /login?from=sale", "sign_in /"),
+		"sign_in //evil: want the":    changed("sign_in /login?from=sale", "sign_in //evil"),
+		"such as: since created":      changed("required", "since created_at 01.11.2026"),
+		"since takes the name":        changed("required", "since 2026-11-01"),
+		"required is specified twice": changed("required", "required\nrequired"),
+		"unrecognized subdirect":      changed("required", "requires"),
+		"wrong argument count":        changed("required", "required yes"),
 	}
 	refused := func() {
 		t.Helper()

@@ -80,7 +80,7 @@ type referenceJSON struct {
 const largestNetworks = 20
 
 // serveFilter serves GET /waiting_room/rooms/{room}/filter.
-func serveFilter(w http.ResponseWriter, r *http.Request, k *line.Keeper) error {
+func serveFilter(w http.ResponseWriter, r *http.Request, k *line.Room) error {
 	app := activeApp.Load()
 	if app == nil || app.rooms[k.Name] == nil || k.Networks == nil {
 		return admin.Errorf(http.StatusServiceUnavailable, "the room is not ready at this edge yet")

@@ -29,7 +29,7 @@ func (h *Handler) forward(w http.ResponseWriter, r *http.Request, next caddyhttp
 		// Match now: later handlers may rewrite the request.
 		site.releases, site.active = h.matches(r, h.release) && !request.IsPrefetch(r), h.isActivity(r, &v)
 		if h.measuresLatency() {
-			site.stopTimer = h.keeper.Timed()
+			site.stopTimer = h.keeper.StartTimer()
 		}
 	}
 	h.setVisitorHeaders(r, &site.visit, vars)
@@ -169,7 +169,7 @@ func (w *siteWriter) reportPressure(text string) {
 		w.room.log.Warn("Wr-Pressure is not a number from 0 to 1", zap.String("value", text))
 		return
 	}
-	w.room.keeper.Feel(p)
+	w.room.keeper.SetPressure(p)
 }
 
 func (w *siteWriter) runCommand(ctx context.Context, command string) error {

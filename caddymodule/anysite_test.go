@@ -92,7 +92,7 @@ func (s *anySite) advance(d time.Duration) {
 	})
 }
 
-func (s *anySite) keeper() *line.Keeper { return activeApp.Load().rooms["demo"].keeper }
+func (s *anySite) keeper() *line.Room { return activeApp.Load().rooms["demo"].keeper }
 
 // browser returns a client that keeps cookies and follows redirects.
 func (s *anySite) browser() *fan {

@@ -63,7 +63,7 @@ type App struct {
 
 // sharedRoom is the state of a room that all sites of one configuration share.
 type sharedRoom struct {
-	keeper     *line.Keeper
+	keeper     *line.Room
 	settings   room.Settings
 	event      string
 	names      cookieNames
@@ -126,11 +126,11 @@ func (a *App) acquireRoom(name string, set room.Settings, event string, given bo
 			return nil, err
 		}
 		a.acquired = append(a.acquired, name)
-		if named := value.(*line.Keeper).EdgeName; named != a.edge {
+		if named := value.(*line.Room).EdgeName; named != a.edge {
 			a.log.Warn("the new edge name takes effect only after Caddy is restarted",
 				zap.String("room", name), zap.String("edge", named))
 		}
-		shared = &sharedRoom{keeper: value.(*line.Keeper), settings: room.Settings{}.WithDefaults(),
+		shared = &sharedRoom{keeper: value.(*line.Room), settings: room.Settings{}.WithDefaults(),
 			names: newCookieNames(name, "")}
 		a.rooms[name] = shared
 	}
@@ -159,7 +159,7 @@ func (a *App) Start() error {
 	}
 	line.PresentLog.CompareAndSwap(nil, a.log)
 	for _, shared := range a.rooms {
-		if !shared.keeper.Runs() {
+		if !shared.keeper.Started() {
 			shared.keeper.Start(a.roomConfig(shared), a.keys, a.log)
 			shared.started = true
 		}
@@ -183,13 +183,13 @@ func (a *App) activate() {
 		}
 	}
 	for _, shared := range a.rooms {
-		shared.keeper.Moved()
+		shared.keeper.WaitForStorageMove()
 	}
 }
 
 // roomConfig returns the configuration with which a room is started.
-func (a *App) roomConfig(shared *sharedRoom) line.Keeping {
-	u := line.Keeping{Settings: shared.settings, Given: shared.configured, Stockd: a.cluster, Storage: a.ctx.Storage()}
+func (a *App) roomConfig(shared *sharedRoom) line.RoomConfig {
+	u := line.RoomConfig{Settings: shared.settings, Given: shared.configured, Stockd: a.cluster, Storage: a.ctx.Storage()}
 	if event := shared.event; event != "" {
 		u.Supply = func() *room.Supply { return a.counts.Supply(event) }
 	}

@@ -210,7 +210,7 @@ func TestPassIsGrantedOnlyWhenDurable(t *testing.T) {
 	}
 	storage := &failingStorage{Storage: &certmagic.FileStorage{Path: t.TempDir()}}
 	k := line.New("brittle", "edge")
-	k.Start(line.Keeping{Settings: room.Settings{Rate: 100}.WithDefaults(), Storage: storage}, keys, zap.NewNop())
+	k.Start(line.RoomConfig{Settings: room.Settings{Rate: 100}.WithDefaults(), Storage: storage}, keys, zap.NewNop())
 	h := &Handler{Room: "brittle", keeper: k, shared: &sharedRoom{}, names: newCookieNames("brittle", ""),
 		Place: caddy.Duration(time.Hour)}
 	var v visit

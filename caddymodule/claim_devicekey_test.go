@@ -236,7 +236,7 @@ func TestChallengesExpire(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	h.keeper.Start(line.Keeping{Settings: room.Settings{}.WithDefaults(),
+	h.keeper.Start(line.RoomConfig{Settings: room.Settings{}.WithDefaults(),
 		Storage: &certmagic.FileStorage{Path: t.TempDir()}}, keys, zap.NewNop())
 	defer func() { _ = h.keeper.Destruct() }()
 	b := newBrowser(t)

@@ -135,7 +135,7 @@ type Handler struct {
 	names          cookieNames
 	app            *App
 	shared         *sharedRoom
-	keeper         *line.Keeper
+	keeper         *line.Room
 	page           *page.Page
 	log            *zap.Logger
 	crossOrigin    *http.CrossOriginProtection

@@ -226,7 +226,7 @@ func (h *Handler) serveVerify(w http.ResponseWriter, r *http.Request) {
 
 func (h *Handler) verifyPass(r *http.Request, text string, tok *pass.Token) error {
 	keys := h.keeper.Keys()
-	if keys == nil || !h.keeper.Lets() {
+	if keys == nil || !h.keeper.AcceptsPasses() {
 		return host.ErrNotReady
 	}
 	if err := keys.Verify(text, pass.Pass, h.keeper.Number, h.keeper.Now(), tok); err != nil {

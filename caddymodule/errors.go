@@ -22,7 +22,7 @@ func (h *Handler) writeError(w http.ResponseWriter, err error) {
 	p := problem.PassInvalid.WithJoin(h.base + "/join")
 	switch {
 	case errors.Is(err, host.ErrNotReady), errors.Is(err, room.ErrAway),
-		errors.Is(err, context.DeadlineExceeded), line.Unfit(err):
+		errors.Is(err, context.DeadlineExceeded), line.IsIncompatible(err):
 		h.writeNotReady(w)
 		return
 	case errors.Is(err, room.ErrClosed):

@@ -134,8 +134,8 @@ func FuzzAdmin(f *testing.F) {
 		f.Fatal(err)
 	}
 	f.Cleanup(func() { _, _ = line.Rooms.Delete("demo") })
-	k := value.(*line.Keeper)
-	k.Start(line.Keeping{Settings: room.Settings{}.WithDefaults(), Storage: &certmagic.FileStorage{Path: f.TempDir()}},
+	k := value.(*line.Room)
+	k.Start(line.RoomConfig{Settings: room.Settings{}.WithDefaults(), Storage: &certmagic.FileStorage{Path: f.TempDir()}},
 		keys, zap.NewNop())
 	for !admin.Describe(f.Context(), k).Ready {
 	}

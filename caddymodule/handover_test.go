@@ -261,7 +261,7 @@ func TestHandoverCodesAreRateLimited(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer func() { _, _ = line.Rooms.Delete("demo") }()
-	codes := value.(*line.Keeper).Keys().HandoverCodes("demo", 1)
+	codes := value.(*line.Room).Keys().HandoverCodes("demo", 1)
 	bob, b := e.fan(), newBrowser(t)
 	busy := false
 	for n := 0; n < 10_000 && !busy; n++ { // the guesses have valid checksums, so each reaches the owner

@@ -210,7 +210,7 @@ func (h *Handler) redeemCode(ctx context.Context, v *visit, text string) error {
 		return nil
 	}
 	v.rank = rank
-	h.keeper.Nudge()
+	h.keeper.RequestSync()
 	return nil
 }
 

@@ -27,7 +27,7 @@ func TestLobbyPlaceReportsInDraw(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	k := value.(*line.Keeper)
+	k := value.(*line.Room)
 	defer func() { _, _ = line.Rooms.Delete("demo") }()
 	edition, _ := k.Edition()
 	before := k.Document().Lobby
@@ -70,7 +70,7 @@ func TestPlaceTTLStartsAtOpening(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer func() { _, _ = line.Rooms.Delete("demo") }()
-	k := value.(*line.Keeper)
+	k := value.(*line.Room)
 	for after, valid := range map[time.Duration]bool{23 * time.Hour: true, 25 * time.Hour: false} {
 		err := k.Keys().Verify(place.Value, pass.Lobby, k.Number, time.Now().Add(lobby+after), new(pass.Token))
 		if (err == nil) != valid {

@@ -132,7 +132,7 @@ func (h *Handler) count(decision string) { metrics.requests.WithLabelValues(h.Ro
 
 // effectiveMode returns the configured mode, unless an operator has switched the room to passthrough.
 func (h *Handler) effectiveMode() string {
-	if h.keeper.Through() || h.keeper.LocalPassthrough() {
+	if h.keeper.Passthrough() || h.keeper.LocalPassthrough() {
 		return modePassthrough
 	}
 	return h.Mode

@@ -56,7 +56,7 @@ func (h *Handler) queueNavigation(w http.ResponseWriter, r *http.Request, v *vis
 	view := h.queueStatus(*v)
 	if v.cookie && !v.bound() && !v.unsettled() && r.Method == http.MethodGet && !request.IsPrefetch(r) &&
 		!request.IsEarlyData(r) &&
-		(view.Standing == room.StandingEligible || view.Standing == room.StandingAdmitted) && h.keeper.Lets() {
+		(view.Standing == room.StandingEligible || view.Standing == room.StandingAdmitted) && h.keeper.AcceptsPasses() {
 		// The client keeps cookies and the frontier has reached it, so claim on its behalf.
 		s, granted, err := h.claim(r.Context(), v)
 		v.moved = errors.Is(err, room.ErrHandedOver)
@@ -98,7 +98,7 @@ func (h *Handler) serveQueuedProblem(w http.ResponseWriter, r *http.Request, v v
 
 // queueStatus returns the visitor's state, position and estimated wait. The state is empty if the visitor can join.
 func (h *Handler) queueStatus(v visit) room.View {
-	view, ready := h.keeper.Look(v.rank)
+	view, ready := h.keeper.View(v.rank)
 	if !ready {
 		return room.View{Standing: room.StandingPaused, NextPoll: 3 * time.Second}
 	}
@@ -151,7 +151,7 @@ func (h *Handler) forwardWithoutPass(w http.ResponseWriter, r *http.Request, nex
 	}
 	h.recordDecision(r, decision)
 	if h.measuresLatency() && v.route == routeSite {
-		site.stopTimer = h.keeper.Timed()
+		site.stopTimer = h.keeper.StartTimer()
 	}
 	return site.serve(next)
 }
@@ -176,7 +176,7 @@ func (h *Handler) decideShadow(r *http.Request, site *siteWriter) string {
 	switch view := h.queueStatus(v); {
 	case view.Standing == room.StandingEligible && !v.unsettled():
 		if counts {
-			h.keeper.Rehearse(h.app.ctx, claimOf(&v), claimWait+ownerTimeout)
+			h.keeper.ClaimInBackground(h.app.ctx, claimOf(&v), claimWait+ownerTimeout)
 		}
 		return "shadow_admitted"
 	case r.Method != http.MethodGet && r.Method != http.MethodHead:

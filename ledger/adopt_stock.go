@@ -64,7 +64,7 @@ func (a *adoption) moveSeats(ctx context.Context, op stock.Op, seats []db.Ledger
 		}
 		for i := range group {
 			s := &group[i]
-			op.Moves = append(op.Moves, stock.Move{Seat: s.Seat, Ver: s.Ver + 1, From: stock.State(s.State), To: to,
+			op.Moves = append(op.Moves, stock.SeatTransition{Seat: s.Seat, Ver: s.Ver + 1, From: stock.State(s.State), To: to,
 				Type: s.Type, Allocation: s.Allocation})
 		}
 		if err := a.flush(ctx, op); err != nil {

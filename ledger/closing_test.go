@@ -25,7 +25,7 @@ import (
 // closer is a fixture that closes the business days of a trade in sequence.
 type closer struct {
 	*trade
-	desk   *finance.Desk
+	desk   *finance.Service
 	key    signednote.Signer
 	public signednote.Verifier
 	file   string

@@ -234,7 +234,8 @@ func (b *bench) race(lane *ledger.Lane, part stock.PartitionID, buyers []uuid.UU
 				Quotas: []stock.Quota{{Dimension: 1, Key: buyer, Limit: limit}, {Dimension: 2, Key: buyer, Limit: limit + 3}}}
 			for range 2 {
 				unit++
-				h.Moves = append(h.Moves, stock.Move{Seat: stock.NewSeatID(segment, unit), Ver: 1, From: available, To: held})
+				h.Moves = append(h.Moves, stock.SeatTransition{Seat: stock.NewSeatID(segment, unit), Ver: 1, From: available,
+					To: held})
 			}
 			ops = append(ops, h)
 		}
@@ -243,7 +244,7 @@ func (b *bench) race(lane *ledger.Lane, part stock.PartitionID, buyers []uuid.UU
 				r := h
 				r.Kind, r.Moves = release, nil
 				for _, m := range h.Moves {
-					r.Moves = append(r.Moves, stock.Move{Seat: m.Seat, Ver: 2, From: held, To: available})
+					r.Moves = append(r.Moves, stock.SeatTransition{Seat: m.Seat, Ver: 2, From: held, To: available})
 				}
 				ops = append(ops, r)
 				delete(live, id)

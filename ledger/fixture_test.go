@@ -187,7 +187,7 @@ func (b *bench) op(kind stock.Kind, id uuid.UUID, from, to stock.State, seats ..
 		if s.Segment() == areaSegment {
 			o.Segment, o.Area = areaSegment, true
 		}
-		o.Moves = append(o.Moves, stock.Move{Seat: s, Ver: b.ver[s] + 1, From: from, To: to})
+		o.Moves = append(o.Moves, stock.SeatTransition{Seat: s, Ver: b.ver[s] + 1, From: from, To: to})
 	}
 	return o
 }

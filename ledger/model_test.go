@@ -260,7 +260,7 @@ func (m *model) drawChange(t *rapid.T, b *bench, kind stock.Kind, from stock.Sta
 		o.Quotas = []stock.Quota{{Dimension: 1, Key: h.buyer, Limit: modelLimit}}
 	}
 	for _, seat := range h.seats {
-		o.Moves = append(o.Moves, stock.Move{Seat: seat, Ver: m.seats[seat].ver + 1, From: from, To: to})
+		o.Moves = append(o.Moves, stock.SeatTransition{Seat: seat, Ver: m.seats[seat].ver + 1, From: from, To: to})
 	}
 	return o, true
 }

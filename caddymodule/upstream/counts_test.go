@@ -15,7 +15,8 @@ func TestCountsSumSegmentsBySection(t *testing.T) {
 	}
 	left := func(event string) []Left { sections, _ := c.Parts(event); return sections }
 	const head = `{"totals":{"capacity":9,"free":6},"segments":[`
-	c.recordAvailability("e", []byte(head+`{"section":"A","free":1},{"section":"B","free":2},{"section":"A","free":3}]}`), time.Now())
+	c.recordAvailability("e",
+		[]byte(head+`{"section":"A","free":1},{"section":"B","free":2},{"section":"A","free":3}]}`), time.Now())
 	if got := left("e"); len(got) != 2 || got[0] != (Left{"A", 4}) || got[1] != (Left{"B", 2}) {
 		t.Errorf("%v", got)
 	}
@@ -23,7 +24,8 @@ func TestCountsSumSegmentsBySection(t *testing.T) {
 	if got := left("e"); got != nil || c.Left("e") != nil {
 		t.Errorf("closed sale: got %v, want nil", got)
 	}
-	c.recordAvailability("k", []byte(head+`],"categories":[{"category":"I","free":2},{"category":"II","free":0}]}`), time.Now())
+	c.recordAvailability("k", []byte(head+`],"categories":[{"category":"I","free":2},{"category":"II","free":0}]}`),
+		time.Now())
 	if _, got := c.Parts("k"); len(got) != 2 || got[0] != (Left{"I", 2}) || got[1] != (Left{"II", 0}) {
 		t.Errorf("by category: %v", got)
 	}

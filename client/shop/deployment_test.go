@@ -118,7 +118,7 @@ http://127.0.0.2:{$HTTP_PORT} {
 }
 
 // putOnSale opens an event with one row of four seats.
-func putOnSale(ctx context.Context, place demo.Place) error {
+func putOnSale(ctx context.Context, place demo.SetupTarget) error {
 	ops := shop.New(shop.Options{URL: place.API, Key: place.APIKey})
 	chart, err := ops.ImportChart(ctx, []byte("section,row,seat,category\nN,1,1,A\nN,1,2,A\nN,1,3,A\nN,1,4,A\n"),
 		map[string][]string{"format": {"csv"}, "name": {"Hall"}})

@@ -49,9 +49,9 @@ type Waitlist interface {
 	// and must be cheap.
 	Awaited(event stock.EventID) uint64
 	// Turn sends a message to the waitlist and returns its decision. known is false if the waitlist is unreachable.
-	Turn(ctx context.Context, event stock.EventID, word returns.Word) (turn returns.Turn, known bool)
+	Turn(ctx context.Context, event stock.EventID, word returns.Message) (turn returns.Turn, known bool)
 	// TellTurn sends a message to the waitlist without waiting for a response.
-	TellTurn(event stock.EventID, word returns.Word)
+	TellTurn(event stock.EventID, word returns.Message)
 }
 
 // History looks up the results of earlier requests.

@@ -42,7 +42,7 @@ type fixture struct {
 	queried []stock.SegmentNo
 	wide    stock.WideHold
 	legs    []stock.Command
-	words   []returns.Word
+	words   []returns.Message
 }
 
 // newFixture returns an event with one segment for each code, whose owner always responds with that code.
@@ -102,7 +102,7 @@ func (f *fixture) Awaited(stock.EventID) uint64 {
 	return 1
 }
 
-func (f *fixture) Turn(_ context.Context, event stock.EventID, word returns.Word) (returns.Turn, bool) {
+func (f *fixture) Turn(_ context.Context, event stock.EventID, word returns.Message) (returns.Turn, bool) {
 	f.TellTurn(event, word)
 	if f.turn == nil {
 		return returns.Turn{Position: 1}, true
@@ -110,7 +110,7 @@ func (f *fixture) Turn(_ context.Context, event stock.EventID, word returns.Word
 	return *f.turn, true
 }
 
-func (f *fixture) TellTurn(_ stock.EventID, word returns.Word) { f.words = append(f.words, word) }
+func (f *fixture) TellTurn(_ stock.EventID, word returns.Message) { f.words = append(f.words, word) }
 
 func (f *fixture) FindRecord(context.Context, uuid.UUID, uuid.UUID) (Record, bool, error) {
 	if f.record == nil {

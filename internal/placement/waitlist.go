@@ -23,7 +23,7 @@ func (at *attempt) checkWaitlist(ctx context.Context, req *Request) (rejection R
 	}
 	// Read the seats first: the waitlist already knows of every return that the seat states show.
 	taken := at.takenSeats(ctx, req)
-	word := returns.Word{Say: returns.Asks, Asker: at.waitlistEntry(req)}
+	word := returns.Message{Say: returns.Asks, Asker: at.waitlistEntry(req)}
 	turn, known := at.backend.Turn(ctx, at.event.Number, word)
 	if !known {
 		return Result{}, false
@@ -90,10 +90,10 @@ func (at *attempt) reportOutcome(ctx context.Context, req *Request, a stock.Answ
 	case !at.caller.Admitted:
 	case at.shouldWait(ctx, req, a):
 		at.onWaitlist = true
-		word := returns.Word{Say: returns.Refused, Asker: at.waitlistEntry(req)}
+		word := returns.Message{Say: returns.Refused, Asker: at.waitlistEntry(req)}
 		result.Turn, result.Waiting = at.backend.Turn(ctx, at.event.Number, word)
 	case at.onWaitlist:
-		at.backend.TellTurn(at.event.Number, returns.Word{Say: returns.Left, Asker: at.waitlistEntry(req)})
+		at.backend.TellTurn(at.event.Number, returns.Message{Say: returns.Left, Asker: at.waitlistEntry(req)})
 	}
 	return result
 }
@@ -101,7 +101,7 @@ func (at *attempt) reportOutcome(ctx context.Context, req *Request, a stock.Answ
 // reportHold notifies the waitlist that the caller has obtained a hold, if the caller is on it.
 func (at *attempt) reportHold(hold uuid.UUID) {
 	if at.onWaitlist {
-		word := returns.Word{Say: returns.Got, Asker: returns.Asker{Tid: at.caller.Tid}, Hold: hold}
+		word := returns.Message{Say: returns.Got, Asker: returns.Asker{Tid: at.caller.Tid}, Hold: hold}
 		at.backend.TellTurn(at.event.Number, word)
 	}
 }
@@ -162,7 +162,7 @@ func (at *attempt) takenSeats(ctx context.Context, req *Request) (taken []stock.
 // waitlistEntry converts the caller and req to the waitlist's representation.
 func (at *attempt) waitlistEntry(req *Request) returns.Asker {
 	ev := &at.event
-	w := returns.Wish{
+	w := returns.Request{
 		Categories: req.categories(ev), Segments: req.Segments, Quantity: int32(req.Tickets()),
 		Together: req.Ask.Together != stock.TogetherAny && req.Ask.Quantity > 1,
 		Apart:    req.Segments == nil && req.Ask.Together == stock.TogetherAny,

@@ -151,8 +151,9 @@ func TestInvalidLineRejectsWholeFile(t *testing.T) {
 		"summary": {"reporting_category,currency,count,gross,fee,net\ncharge,eur,2,10.00,1.00,9.00\n",
 			"this report has sums"},
 		"no payment intent": {"balance_transaction_id,created_utc,currency,gross,fee,net,reporting_category,source_id\n" +
-			"txn_1,2026-03-02 10:00:00,eur,53.20,1.05,52.15,charge,ch_1\n", "line 2: is a charge, and the file does not say " +
-			"of which payment: fetch the report again with the column payment_intent_id ticked"},
+			"txn_1,2026-03-02 10:00:00,eur,53.20,1.05,52.15,charge,ch_1\n",
+			"line 2: is a charge, but the file does not identify " +
+				"its payment: fetch the report again with the column payment_intent_id ticked"},
 		"no time": {"balance_transaction_id,currency,gross,fee,net,reporting_category\ntxn_1,eur,-1.00,0,-1.00," +
 			"fee\n", "with the column created_utc ticked"},
 	} {

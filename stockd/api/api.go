@@ -62,7 +62,7 @@ type Config struct {
 	// Admin serves the admin page. It may be nil.
 	Admin http.Handler
 	// Finance provides the data of the finance page. If it is nil, the finance endpoints return an error.
-	Finance *finance.Desk
+	Finance *finance.Service
 	// Mail is the mail outbox. If it is nil, this node sends no mail.
 	Mail *mail.Outbox
 	// MailFrom is the sender of mails, and the organizer in calendar entries. It is zero without mail.

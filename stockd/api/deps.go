@@ -45,8 +45,8 @@ type Node interface {
 	Subscribe(event stock.EventID, last string) (<-chan node.Delta, func())
 	EventNode(event stock.EventID) (owner node.Owner, self bool)
 	Awaited(event stock.EventID) uint64
-	Turn(ctx context.Context, event stock.EventID, word returns.Word) (turn returns.Turn, known bool)
-	TellTurn(event stock.EventID, word returns.Word)
+	Turn(ctx context.Context, event stock.EventID, word returns.Message) (turn returns.Turn, known bool)
+	TellTurn(event stock.EventID, word returns.Message)
 
 	CreateChart(ctx context.Context, o chart.Options, body []byte,
 		organiser string) (info node.ChartInfo, created bool, err error)
@@ -144,7 +144,7 @@ type Orders interface {
 	Leave(ctx context.Context, id uuid.UUID, request stock.Request) (ledger.Order, error)
 	Offer(ctx context.Context, o *ledger.Order) (*ledger.Late, error)
 	AnswerOffer(ctx context.Context, id uuid.UUID, yes bool) (again bool, err error)
-	Refund(ctx context.Context, wish *ledger.RefundWish) (again bool, err error)
+	Refund(ctx context.Context, wish *ledger.RefundRequest) (again bool, err error)
 	Refunds(ctx context.Context, order uuid.UUID) ([]ledger.Refund, error)
 	Invoices(ctx context.Context, order uuid.UUID) ([]ledger.Invoice, error)
 
@@ -160,7 +160,7 @@ type Orders interface {
 	TicketRules(ctx context.Context, event stock.EventID) (ledger.TicketRules, error)
 	SetTicketRules(ctx context.Context, event stock.EventID, r ledger.TicketRules) error
 	TicketChanges(ctx context.Context, order uuid.UUID) (map[stock.SeatID]ledger.LineChanges, error)
-	NameTicket(ctx context.Context, w order.NameWish) (t ledger.Ticket, again bool, err error)
+	NameTicket(ctx context.Context, w order.NameRequest) (t ledger.Ticket, again bool, err error)
 	OfferTicket(ctx context.Context, ticket, request uuid.UUID, expires time.Time) (o order.Offer, again bool, err error)
 	OfferCode(offer uuid.UUID, hash []byte) string
 	ShowOffer(ctx context.Context, code string) (ledger.TicketOffer, error)

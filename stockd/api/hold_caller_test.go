@@ -122,7 +122,7 @@ func TestLimitPerPassAgainstLedger(t *testing.T) {
 	hold("u_2", 2).wantLimit(t, "tid", 4, 3)
 
 	client := shop.New(shop.Options{URL: c.nodes[0].String(), Key: opsKey, Pass: rest.RawPass(visitor)})
-	one := shop.Wish{Items: []shop.WishItem{{Area: "floor", Quantity: 1}}}
+	one := shop.HoldRequest{Items: []shop.HoldItem{{Area: "floor", Quantity: 1}}}
 	if h, err := client.Hold(t.Context(), "pass", one); err != nil || len(h.Warnings) != 1 {
 		t.Errorf("the last ticket: %+v, %v; want a hold with a warning about the account", h, err)
 	}

@@ -26,7 +26,7 @@ func TestReceipt(t *testing.T) {
 			Seats: []stock.SeatID{1 << 24}},
 	}
 	id, _ := rest.ParseID(o.string("id"), rest.PrefixOrder)
-	if _, err := w.orders.Refund(t.Context(), &ledger.RefundWish{ID: uuid.New(), Order: id}); err != nil {
+	if _, err := w.orders.Refund(t.Context(), &ledger.RefundRequest{ID: uuid.New(), Order: id}); err != nil {
 		t.Fatal(err)
 	}
 	r := w.do("GET", path, "", orderToken(o)).want(t, 200, "")

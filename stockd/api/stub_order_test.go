@@ -27,7 +27,7 @@ type stubOrders struct {
 	other      *ledger.Late // replacement seats offered after a late payment
 	queried    []uuid.UUID  // IDs passed to the last call of Known
 	minPayment int64        // returned by LeastPayment
-	lastRefund ledger.RefundWish
+	lastRefund ledger.RefundRequest
 	fail       error
 }
 
@@ -102,7 +102,7 @@ func (o *stubOrders) Cancel(ctx context.Context, id uuid.UUID, req stock.Request
 	return o.change(id, func(o *ledger.Order) { o.State, o.Ver = steps.Cancelled, o.Ver+1 }), err
 }
 
-func (o *stubOrders) Refund(_ context.Context, wish *ledger.RefundWish) (again bool, err error) {
+func (o *stubOrders) Refund(_ context.Context, wish *ledger.RefundRequest) (again bool, err error) {
 	o.lastRefund = *wish
 	if o.fail != nil {
 		return false, o.fail

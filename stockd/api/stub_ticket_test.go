@@ -19,7 +19,7 @@ type stubTickets struct {
 
 	rules       ledger.TicketRules
 	changes     map[stock.SeatID]ledger.LineChanges
-	lastName    order.NameWish
+	lastName    order.NameRequest
 	account     string
 	accepted    uuid.UUID // request ID of the last AcceptOffer
 	code        string    // argument of the last ShowOffer
@@ -49,7 +49,7 @@ func (o *stubTickets) TicketChanges(context.Context, uuid.UUID) (map[stock.SeatI
 	return o.changes, nil
 }
 
-func (o *stubTickets) NameTicket(_ context.Context, w order.NameWish) (ledger.Ticket, bool, error) {
+func (o *stubTickets) NameTicket(_ context.Context, w order.NameRequest) (ledger.Ticket, bool, error) {
 	o.lastName = w
 	return o.ticket, o.replayed, o.err
 }

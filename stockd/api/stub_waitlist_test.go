@@ -11,7 +11,7 @@ import (
 // stubWaitlist is an event's waitlist. Setting unavailable simulates an outage of its node.
 type stubWaitlist struct {
 	lineMu      sync.Mutex
-	line        *returns.Line
+	line        *returns.Waitlist
 	unavailable bool
 	lagging     bool // the waitlist receives no availability reports
 }
@@ -31,7 +31,7 @@ func (n *stubNode) Awaited(stock.EventID) uint64 {
 	return n.line.Awaited(n.now())
 }
 
-func (n *stubNode) Turn(ctx context.Context, event stock.EventID, word returns.Word) (returns.Turn, bool) {
+func (n *stubNode) Turn(ctx context.Context, event stock.EventID, word returns.Message) (returns.Turn, bool) {
 	counts, _, _ := n.CountsIn(event, 0)
 	n.lineMu.Lock()
 	defer n.lineMu.Unlock()
@@ -44,7 +44,7 @@ func (n *stubNode) Turn(ctx context.Context, event stock.EventID, word returns.W
 			p := returns.Place{No: seg.No, Home: seg.No, Area: seg.Area, Categories: seg.Categories}
 			places = append(places, p)
 		}
-		n.line = returns.NewLine(places)
+		n.line = returns.NewWaitlist(places)
 	}
 	for no, c := range counts {
 		if !n.lagging {
@@ -59,6 +59,6 @@ func (n *stubNode) Turn(ctx context.Context, event stock.EventID, word returns.W
 	return n.line.Hear(n.now(), word), true
 }
 
-func (n *stubNode) TellTurn(event stock.EventID, word returns.Word) {
+func (n *stubNode) TellTurn(event stock.EventID, word returns.Message) {
 	n.Turn(context.Background(), event, word)
 }

@@ -99,7 +99,7 @@ func TestHolder(t *testing.T) {
 			t.Errorf("%s", r.text)
 		}
 	}
-	w.orders.err = &order.TicketRefused{Why: ledger.ChangeOtherWish}
+	w.orders.err = &order.TicketRefused{Why: ledger.ChangeIDReused}
 	w.do("PUT", path, `{"name":"Ada"}`, orderToken(o)).want(t, 422, "key-reused")
 	// An event with a limit per document requires a document.
 	w.node.events[1].Limits[stock.DimensionDocument] = 1

@@ -169,7 +169,7 @@ func findCaddyfile(named string, others ...string) string {
 }
 
 // putArenaOnSale imports the sample arena and creates the demo's event through the API.
-func putArenaOnSale(ctx context.Context, place demo.Place) error {
+func putArenaOnSale(ctx context.Context, place demo.SetupTarget) error {
 	api := shop.New(shop.Options{URL: place.API, Key: place.APIKey})
 	chart, err := api.ImportChart(ctx, charts.Arena, nil)
 	if err != nil {

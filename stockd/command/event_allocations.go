@@ -135,7 +135,7 @@ func (e *eventMove) Run(ctx context.Context, con console) error {
 		if err := resolveTimesAt(ctx, api, e.Event, map[string]*timeFlag{"--at": &e.At}); err != nil {
 			return shop.Move{}, err
 		}
-		return api.Move(ctx, e.Event, shop.MoveWish{To: e.To, From: e.From, Seats: e.Seats.names, Rows: e.Rows.names,
+		return api.Move(ctx, e.Event, shop.MoveRequest{To: e.To, From: e.From, Seats: e.Seats.names, Rows: e.Rows.names,
 			Sections: e.Sections.names, Categories: e.Categories.names, Area: e.Area, Quantity: e.Quantity, At: e.At.Time,
 			Reason: e.Reason}, e.DryRun)
 	})

@@ -128,7 +128,8 @@ func TestCloseDayAndProve(t *testing.T) {
 		"settlement.jsonl: 1 rows")
 	expectOutput(t, failure.Misused, []string{"export", "orders", "--day", today, "--from", today, "--out", books},
 		"either --day, or --from and --to")
-	expectOutput(t, failure.Misused, []string{"export", "orders", "--from", "soon", "--out", books}, `"soon" is not a date`)
+	expectOutput(t, failure.Misused, []string{"export", "orders", "--from", "soon", "--out", books},
+		`"soon" is not a date`)
 	expectOutput(t, failure.Misused, []string{"export", "orders", "--event", "gala", "--out", books},
 		"no event with this slug")
 	expectOutput(t, failure.Misused, []string{"export", "orders"}, "--out")

@@ -65,7 +65,7 @@ func (p *proveCommand) Run(ctx context.Context, con console) error {
 	return out.Encode(proof)
 }
 
-func (p *proveCommand) between(ctx context.Context, accounts *finance.Desk) (*finance.Proof, error) {
+func (p *proveCommand) between(ctx context.Context, accounts *finance.Service) (*finance.Proof, error) {
 	if len(p.Between) != 2 {
 		return nil, failure.ByMisuse(errors.New("--between needs two days, as 2026-06-01,2026-06-30"))
 	}
@@ -106,7 +106,7 @@ func (p *proveCommand) verify(con console) error {
 	return nil
 }
 
-func (p *proveCommand) published(ctx context.Context, con console, accounts *finance.Desk) error {
+func (p *proveCommand) published(ctx context.Context, con console, accounts *finance.Service) error {
 	key, err := readCloserPublicKey(p.Key)
 	if err != nil {
 		return err

@@ -94,7 +94,7 @@ func TestReleasedNodeObeysHaltAndQuarantine(t *testing.T) {
 		}
 	}
 	hold := func(c *shop.Client, number int) (shop.Hold, error) {
-		return c.Hold(ctx, runbookEvent, shop.Wish{Items: []shop.WishItem{seat(number)}})
+		return c.Hold(ctx, runbookEvent, shop.HoldRequest{Items: []shop.HoldItem{seat(number)}})
 	}
 	order := func(number int) shop.Order {
 		t.Helper()
@@ -172,7 +172,8 @@ func TestReleasedNodeObeysHaltAndQuarantine(t *testing.T) {
 	buy(order(5))
 	_, err = hold(once, 7)
 	wantRetryable(err, "limit-busy")
-	_, err = once.Hold(ctx, runbookEvent, shop.Wish{Best: &shop.WishBest{Quantity: 2}}) // only 6 and 7 are adjacent
+	_, err = once.Hold(ctx, runbookEvent,
+		shop.HoldRequest{Best: &shop.BestAvailable{Quantity: 2}}) // only 6 and 7 are adjacent
 	wantRetryable(err, "limit-busy")
 	if _, err = api.Pay(ctx, ordered, "sandbox", "/"); !shop.Is(err, "illegal-transition") {
 		t.Errorf("payment for a quarantined seat whose hold survived: got %v, want illegal-transition", err)

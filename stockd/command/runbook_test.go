@@ -151,9 +151,9 @@ type purchase struct {
 	tickets []shop.Ticket
 }
 
-func (s *recoverySite) order(items ...shop.WishItem) *purchase {
+func (s *recoverySite) order(items ...shop.HoldItem) *purchase {
 	s.t.Helper()
-	hold, err := s.api.Hold(s.t.Context(), runbookEvent, shop.Wish{Items: items})
+	hold, err := s.api.Hold(s.t.Context(), runbookEvent, shop.HoldRequest{Items: items})
 	check(s.t, err)
 	order, err := s.api.Order(s.t.Context(), hold, shop.Buyer{Email: "ada@example.org"})
 	check(s.t, err)
@@ -176,7 +176,7 @@ func (s *recoverySite) pay(p *purchase) *purchase {
 	return p
 }
 
-func (s *recoverySite) buy(items ...shop.WishItem) *purchase {
+func (s *recoverySite) buy(items ...shop.HoldItem) *purchase {
 	s.t.Helper()
 	return s.pay(s.startPayment(s.order(items...)))
 }
@@ -207,12 +207,12 @@ func (s *recoverySite) checkIn(ticket shop.Ticket) string {
 	return response.Results[0].Result
 }
 
-func seat(n int) shop.WishItem { return shop.WishItem{Seat: fmt.Sprint("N-1-", n)} }
+func seat(n int) shop.HoldItem { return shop.HoldItem{Seat: fmt.Sprint("N-1-", n)} }
 
 func TestRecoveryRunbook(t *testing.T) {
 	ctx := t.Context()
 	s := newRecoverySite(t)
-	floor := shop.WishItem{Area: "F", Quantity: 1}
+	floor := shop.HoldItem{Area: "F", Quantity: 1}
 	ordered, pinned := s.order(seat(1)), s.startPayment(s.order(seat(2)))
 	snapshot, err := s.postgres.Snapshot(ctx)
 	check(t, err)
@@ -264,11 +264,11 @@ func TestRecoveryRunbook(t *testing.T) {
 
 	s.awaitFree(4)
 	for n := 1; n <= 4; n++ {
-		if hold, err := s.api.Hold(ctx, runbookEvent, shop.Wish{Items: []shop.WishItem{seat(n)}}); err == nil {
+		if hold, err := s.api.Hold(ctx, runbookEvent, shop.HoldRequest{Items: []shop.HoldItem{seat(n)}}); err == nil {
 			t.Errorf("a lost seat is on sale: %+v", hold)
 		}
 	}
-	hold, err := s.api.Hold(ctx, runbookEvent, shop.Wish{Best: &shop.WishBest{Quantity: 3}})
+	hold, err := s.api.Hold(ctx, runbookEvent, shop.HoldRequest{Best: &shop.BestAvailable{Quantity: 3}})
 	if err != nil || !slices.Equal(shop.Labels(hold.Items), []string{"N-1-5", "N-1-6", "N-1-7"}) {
 		t.Errorf("best seats: %+v, %v", hold, err)
 	}

@@ -45,7 +45,7 @@ func (a Answer) Wait() time.Duration { return time.Duration(max(a, 0)) * time.Se
 
 // Again queues a resend of an order's tickets ahead of other mails. It is idempotent for a request ID.
 func (o *Outbox) Again(ctx context.Context, request, order uuid.UUID, by Requester) (Answer, error) {
-	code, err := o.ledger.MailAgain(ctx, ledger.MailWish{ID: mailID(request, order), OrderID: order,
+	code, err := o.ledger.MailAgain(ctx, ledger.MailRequest{ID: mailID(request, order), OrderID: order,
 		Asker: by.name, OrderMax: by.orderMax, WithinSeconds: by.within.Seconds(), MailboxMax: by.mailboxMax})
 	return Answer(code), err
 }

@@ -241,7 +241,7 @@ func TestChangesWaitForConcurrentCheckIn(t *testing.T) {
 			case "accept":
 				_, _, err = w.service.AcceptOffer(ctx, offer.Code, "", uuid.New())
 			case "refund":
-				_, err = w.service.Refund(ctx, &ledger.RefundWish{ID: uuid.New(), Order: id, Own: true,
+				_, err = w.service.Refund(ctx, &ledger.RefundRequest{ID: uuid.New(), Order: id, Own: true,
 					Void: order.VoidRefunded, Actor: "buyer"})
 			}
 			done <- err

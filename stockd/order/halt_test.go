@@ -231,7 +231,7 @@ func TestHaltRejectsSalesAndTicketChanges(t *testing.T) {
 		"accepted ticket": third(s.AcceptOffer(ctx, transfer.Code, "", key)),
 		"invoice":         second(s.Invoices(ctx, issued)),
 		"due invoices":    second(s.MakeInvoices(ctx)),
-		"mail":            second(l.MailAgain(ctx, ledger.MailWish{ID: key, OrderID: issued})),
+		"mail":            second(l.MailAgain(ctx, ledger.MailRequest{ID: key, OrderID: issued})),
 		"multi-segment order": third(s.Open(ctx, order.OpenRequest{ID: key, Request: request(), Hold: wide, Currency: "EUR",
 			Lines: []stock.OrderLine{{Seat: wide.Seats[0].Seat}, {Seat: wide.Seats[1].Seat}}})),
 	} {

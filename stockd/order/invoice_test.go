@@ -78,8 +78,9 @@ func TestInvoicesDue(t *testing.T) {
 		id, tickets := w.orderWithTickets(2)
 		ids = append(ids, id)
 		if i%3 == 0 {
-			part := ledger.RefundWish{ID: uuid.New(), Fingerprint: uuid.New(), Order: id, Seats: []stock.SeatID{tickets[0].Seat},
-				Void: "refunded", Actor: "test"}
+			part := ledger.RefundRequest{ID: uuid.New(), Fingerprint: uuid.New(), Order: id,
+				Seats: []stock.SeatID{tickets[0].Seat},
+				Void:  "refunded", Actor: "test"}
 			if _, err := w.service.Refund(ctx, &part); err != nil {
 				t.Fatal(err)
 			}
@@ -259,7 +260,7 @@ func checkCreditNote(t *testing.T, w *world, id uuid.UUID) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	req := ledger.RefundWish{ID: uuid.New(), Fingerprint: uuid.New(), Order: id, Seats: []stock.SeatID{given.Seat},
+	req := ledger.RefundRequest{ID: uuid.New(), Fingerprint: uuid.New(), Order: id, Seats: []stock.SeatID{given.Seat},
 		Reason: "ill", Void: "refunded", Actor: "test"}
 	if _, err := w.service.Refund(t.Context(), &req); err != nil {
 		t.Fatal(err)

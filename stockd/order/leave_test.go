@@ -218,7 +218,7 @@ func TestBuyerRefundSkipsTransferredTicket(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	own := func(back []uuid.UUID, seats ...stock.SeatID) *ledger.RefundWish {
+	own := func(back []uuid.UUID, seats ...stock.SeatID) *ledger.RefundRequest {
 		r := refundRequest(o, seats...)
 		r.Own, r.Tickets = true, back
 		return r

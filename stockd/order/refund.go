@@ -35,7 +35,7 @@ func (e *CheckedInError) Error() string { return fmt.Sprintf("the seats %d are c
 // workers then send the money and release the seats. A repeated request has no effect and sets again. The caller is
 // responsible for authorisation. Errors: ErrNotFound, ErrNoLine, ErrKeyReused, ErrPassedOn, ErrBusy, CheckedInError,
 // IllegalTransition.
-func (s *Service) Refund(ctx context.Context, req *ledger.RefundWish) (again bool, err error) {
+func (s *Service) Refund(ctx context.Context, req *ledger.RefundRequest) (again bool, err error) {
 	code, err := s.steps.Refund(ctx, req.Order, func() (int32, error) {
 		return s.ledger.RefundDecide(ctx, req, s.config.Now())
 	})
@@ -69,7 +69,7 @@ func (s *Service) Refund(ctx context.Context, req *ledger.RefundWish) (again boo
 }
 
 // ownRefundError returns the cause of RefundPassedOn, which the ledger also reports for checked-in seats.
-func (s *Service) ownRefundError(ctx context.Context, req *ledger.RefundWish) error {
+func (s *Service) ownRefundError(ctx context.Context, req *ledger.RefundRequest) error {
 	tickets, err := s.Tickets(ctx, req.Order)
 	if err != nil {
 		return err

@@ -26,7 +26,7 @@ func (w *world) applyExternalRefund(name, kind string, p ledger.Payment, amount 
 }
 
 // unassignedRefunds returns the external refunds that no operator has assigned yet.
-func (w *world) unassignedRefunds(accounts *finance.Desk) []finance.RefundElsewhere {
+func (w *world) unassignedRefunds(accounts *finance.Service) []finance.RefundElsewhere {
 	w.t.Helper()
 	list, err := accounts.RefundsElsewhere(w.t.Context())
 	if err != nil {

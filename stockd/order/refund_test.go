@@ -20,13 +20,13 @@ import (
 )
 
 // refundRequest returns a request to refund the given seats, or all remaining seats if none are given.
-func refundRequest(o ledger.Order, seats ...stock.SeatID) *ledger.RefundWish {
-	return &ledger.RefundWish{ID: uuid.New(), Order: o.ID, Seats: seats, Reason: "rain",
+func refundRequest(o ledger.Order, seats ...stock.SeatID) *ledger.RefundRequest {
+	return &ledger.RefundRequest{ID: uuid.New(), Order: o.ID, Seats: seats, Reason: "rain",
 		Void: order.VoidRefunded, Actor: "ops"}
 }
 
 // refund commits a refund and fails the test on error.
-func (w *world) refund(r *ledger.RefundWish) {
+func (w *world) refund(r *ledger.RefundRequest) {
 	w.t.Helper()
 	if again, err := w.service.Refund(w.t.Context(), r); err != nil || again {
 		w.t.Fatalf("Refund: replay %v, error %v", again, err)
@@ -149,7 +149,7 @@ func TestPartialRefund(t *testing.T) {
 	if _, err := w.service.Refund(t.Context(), &other); !errors.Is(err, order.ErrKeyReused) {
 		t.Errorf("different request with the same ID: got %v, want ErrKeyReused", err)
 	}
-	for name, bad := range map[string]*ledger.RefundWish{"the same seat": refundRequest(o, o.Lines[1].Seat),
+	for name, bad := range map[string]*ledger.RefundRequest{"the same seat": refundRequest(o, o.Lines[1].Seat),
 		"a foreign seat": refundRequest(o, o.Lines[0].Seat, 5)} {
 		if _, err := w.service.Refund(t.Context(), bad); !errors.Is(err, order.ErrNoLine) {
 			t.Errorf("%s: %v", name, err)

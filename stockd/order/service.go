@@ -162,7 +162,7 @@ func New(config Config, l *ledger.DB, st Stock, providers map[string]Provider, l
 		config: config, ledger: l, stock: st, providers: providers, log: log, metrics: newMetrics(reg),
 		captures: make(chan struct{}, config.CapturesAtOnce), calls: make(chan struct{}, 1), following: map[uuid.UUID]bool{},
 	}
-	s.steps = steps.Steps{World: world{l, s}, Rules: steps.Rules{Attempts: config.Attempts, PayFor: config.PayFor,
+	s.steps = steps.Steps{World: stepsWorld{l, s}, Rules: steps.Rules{Attempts: config.Attempts, PayFor: config.PayFor,
 		StuckFor: config.StuckFor, OfferFor: config.OfferFor, LateHold: lateHold, PayGrace: payGrace}}
 	s.contacts = contact.NewBook(l, config.Pseudonyms, config.OtherPseudonyms...)
 	s.facts = batch.New(decideMax, s.commitEvents)

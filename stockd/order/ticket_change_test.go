@@ -111,7 +111,7 @@ func checkTicketNames(t *testing.T, w *world) {
 	}
 	req.Fingerprint = uuid.New()
 	_, _, err = w.service.NameTicket(t.Context(), req)
-	wantRejection(t, err, ledger.ChangeOtherWish)
+	wantRejection(t, err, ledger.ChangeIDReused)
 	if same, again, err := w.service.NameTicket(t.Context(), nameRequest(named.ID, "Ada Lovelace")); err != nil ||
 		!again || same.ID != named.ID {
 		t.Errorf("unchanged name: replay %v, error %v", again, err)

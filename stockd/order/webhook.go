@@ -68,7 +68,7 @@ func (s *Service) resolveRef(ctx context.Context, provider string, m *Message) (
 }
 
 // Tell commits the result of a status query as a payment event.
-func (w world) Tell(ctx context.Context, p *steps.Payment, source string, status Status) (int16, error) {
+func (w stepsWorld) Tell(ctx context.Context, p *steps.Payment, source string, status Status) (int16, error) {
 	if _, err := w.resolveRef(ctx, p.Provider, &Message{Ref: p.ProviderRef, Also: status.Also}); err != nil {
 		return 0, err
 	}

@@ -13,15 +13,15 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// world implements steps.World for a Service. Most steps.Ledger methods are promoted from the ledger.
-type world struct {
+// stepsWorld implements steps.World for a Service. Most steps.Ledger methods are promoted from the ledger.
+type stepsWorld struct {
 	workflowStore
 	*Service
 }
 
-func (w world) Now() time.Time { return w.config.Now() }
+func (w stepsWorld) Now() time.Time { return w.config.Now() }
 
-func (w world) Wait(ctx context.Context, d time.Duration) error {
+func (w stepsWorld) Wait(ctx context.Context, d time.Duration) error {
 	select {
 	case <-time.After(d):
 		return nil
@@ -30,7 +30,7 @@ func (w world) Wait(ctx context.Context, d time.Duration) error {
 	}
 }
 
-func (w world) Did(what steps.Deed) {
+func (w stepsWorld) Did(what steps.Deed) {
 	switch what {
 	case steps.OrderStuck:
 		w.metrics.stuck.Inc()
@@ -50,11 +50,11 @@ func (w world) Did(what steps.Deed) {
 	}
 }
 
-func (w world) Warn(what string, order uuid.UUID, err error) {
+func (w stepsWorld) Warn(what string, order uuid.UUID, err error) {
 	w.log.Warn(what, "order", order, "error", err)
 }
 
-func (w world) Do(ctx context.Context, cmd stock.Command) (stock.Answer, error) {
+func (w stepsWorld) Do(ctx context.Context, cmd stock.Command) (stock.Answer, error) {
 	return w.stock.Do(ctx, cmd)
 }
 
@@ -66,7 +66,7 @@ type seatFinder interface {
 		maxTTL time.Duration) (stock.Answer, error)
 }
 
-func (w world) HoldWide(ctx context.Context, hold stock.WideHold, legs []stock.Command,
+func (w stepsWorld) HoldWide(ctx context.Context, hold stock.WideHold, legs []stock.Command,
 	ttl time.Duration) (stock.Answer, error) {
 	if h, ok := w.stock.(seatFinder); ok {
 		return h.HoldWide(ctx, hold, legs, ttl, ttl)
@@ -74,16 +74,16 @@ func (w world) HoldWide(ctx context.Context, hold stock.WideHold, legs []stock.C
 	return stock.Answer{Code: stock.CodeAllHeld}, nil
 }
 
-func (w world) BestSegments(event stock.EventID, ask stock.Ask) []stock.SegmentNo {
+func (w stepsWorld) BestSegments(event stock.EventID, ask stock.Ask) []stock.SegmentNo {
 	if h, ok := w.stock.(seatFinder); ok {
 		return h.BestSegments(event, ask)
 	}
 	return nil
 }
 
-func (w world) Provider(name string) (steps.Provider, error) { return w.provider(name) }
+func (w stepsWorld) Provider(name string) (steps.Provider, error) { return w.provider(name) }
 
-func (w world) CreatePayment(ctx context.Context, o *steps.Order, p *steps.Payment, returnURL string) error {
+func (w stepsWorld) CreatePayment(ctx context.Context, o *steps.Order, p *steps.Payment, returnURL string) error {
 	from, err := w.provider(p.Provider)
 	if err != nil {
 		return err
@@ -101,7 +101,7 @@ func (w world) CreatePayment(ctx context.Context, o *steps.Order, p *steps.Payme
 }
 
 // Capture captures a payment, with at most Config.CapturesAtOnce calls in flight.
-func (w world) Capture(ctx context.Context, p *steps.Payment) error {
+func (w stepsWorld) Capture(ctx context.Context, p *steps.Payment) error {
 	from, err := w.provider(p.Provider)
 	if err != nil {
 		return err
@@ -120,9 +120,9 @@ func (w world) Capture(ctx context.Context, p *steps.Payment) error {
 	return err
 }
 
-func (w world) FollowSoon(order uuid.UUID) { w.followSoon(order) }
+func (w stepsWorld) FollowSoon(order uuid.UUID) { w.followSoon(order) }
 
-func (w world) Hold(ctx context.Context, id uuid.UUID) (steps.Hold, error) {
+func (w stepsWorld) Hold(ctx context.Context, id uuid.UUID) (steps.Hold, error) {
 	row, seats, err := w.HoldByID(ctx, id)
 	hold := steps.Hold{Held: row.State == stock.HoldHeld, Quotas: row.Quotas}
 	for _, seat := range seats { // a seat of this hold can be sold only to its order
@@ -133,7 +133,7 @@ func (w world) Hold(ctx context.Context, id uuid.UUID) (steps.Hold, error) {
 	return hold, err
 }
 
-func (w world) PaymentOf(ctx context.Context, provider, ref string) (*steps.Payment, error) {
+func (w stepsWorld) PaymentOf(ctx context.Context, provider, ref string) (*steps.Payment, error) {
 	p, err := w.PaymentByRef(ctx, provider, ref)
 	return nilIfNotFound(&p, err)
 }
@@ -147,16 +147,16 @@ func nilIfNotFound[T any](row *T, err error) (*T, error) {
 }
 
 // AskAgain schedules the next status query with jitter, so that orders that got stuck together are not polled together.
-func (w world) AskAgain(ctx context.Context, id uuid.UUID, after time.Duration) error {
+func (w stepsWorld) AskAgain(ctx context.Context, id uuid.UUID, after time.Duration) error {
 	return w.OrderAskAt(ctx, w.Now().Add(after/2+rand.N(after/2)), id)
 }
 
-func (w world) RefundOf(ctx context.Context, id uuid.UUID) (sent, captured bool, err error) {
+func (w stepsWorld) RefundOf(ctx context.Context, id uuid.UUID) (sent, captured bool, err error) {
 	r, err := w.RefundGet(ctx, id)
 	return r.State == "sent", r.Captured > 0, err
 }
 
-func (w world) LatePayment(ctx context.Context, order uuid.UUID) (*steps.LatePayment, error) {
+func (w stepsWorld) LatePayment(ctx context.Context, order uuid.UUID) (*steps.LatePayment, error) {
 	l, err := w.LateGet(ctx, order)
 	return nilIfNotFound(&l, err)
 }

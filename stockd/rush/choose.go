@@ -89,7 +89,7 @@ func (f *fan) getSeats(ctx context.Context) (shop.Hold, error) {
 }
 
 // hold sends one hold request. After a seat conflict it reloads the seat states, like the page.
-func (f *fan) hold(ctx context.Context, req shop.Wish) (h shop.Hold, err error) {
+func (f *fan) hold(ctx context.Context, req shop.HoldRequest) (h shop.Hold, err error) {
 	started := time.Now()
 	err = f.tab.call(ctx, http.MethodPost, f.world.eventPath("/holds"), f.holdBody(req), &h)
 	if now := time.Now(); err == nil {
@@ -101,7 +101,7 @@ func (f *fan) hold(ctx context.Context, req shop.Wish) (h shop.Hold, err error) 
 }
 
 // holdBody returns the request body that the page would send. All tickets have the event's first ticket type.
-func (f *fan) holdBody(req shop.Wish) map[string]any {
+func (f *fan) holdBody(req shop.HoldRequest) map[string]any {
 	body, kind := map[string]any{}, f.world.ticketType
 	if f.behavior == abandons || f.behavior == overstays {
 		body["ttl_s"] = shortHoldTTL
@@ -112,7 +112,7 @@ func (f *fan) holdBody(req shop.Wish) map[string]any {
 		return body
 	}
 	type item struct {
-		shop.WishItem
+		shop.HoldItem
 		Type string `json:"type"`
 	}
 	var items []item
@@ -125,12 +125,12 @@ func (f *fan) holdBody(req shop.Wish) map[string]any {
 
 // chooseSeats builds a hold request: for specific hot seats if named is set, otherwise for an area or the best
 // available seats.
-func (f *fan) chooseSeats(a shop.Availability, want int, named bool) shop.Wish {
-	w := shop.Wish{}
+func (f *fan) chooseSeats(a shop.Availability, want int, named bool) shop.HoldRequest {
+	w := shop.HoldRequest{}
 	if named {
 		if seats := f.world.hotSeats(f.rng, want); len(seats) > 0 {
 			for _, s := range seats {
-				w.Items = append(w.Items, shop.WishItem{Seat: s})
+				w.Items = append(w.Items, shop.HoldItem{Seat: s})
 			}
 			return w
 		}
@@ -139,12 +139,12 @@ func (f *fan) chooseSeats(a shop.Availability, want int, named bool) shop.Wish {
 	at := f.rng.IntN(max(1, a.Free))
 	for area, free := range a.AreaFree {
 		if at < free {
-			w.Items = []shop.WishItem{{Area: area, Quantity: min(want, free)}}
+			w.Items = []shop.HoldItem{{Area: area, Quantity: min(want, free)}}
 			return w
 		}
 		at -= free
 	}
-	w.Best = &shop.WishBest{Quantity: want, Together: "preferred"}
+	w.Best = &shop.BestAvailable{Quantity: want, Together: "preferred"}
 	if f.wheelchair {
 		w.Best.Accessible = 1
 	}
@@ -155,14 +155,14 @@ func (f *fan) chooseSeats(a shop.Availability, want int, named bool) shop.Wish {
 }
 
 // chooseFromMap returns a request for specific free seats, or old if no seat is free.
-func (f *fan) chooseFromMap(seen *stock, old shop.Wish, want int) shop.Wish {
+func (f *fan) chooseFromMap(seen *stock, old shop.HoldRequest, want int) shop.HoldRequest {
 	seats := f.world.pickSeats(seen.freeSeats, want, f.rng)
 	if len(seats) == 0 {
 		return old
 	}
-	var w shop.Wish
+	var w shop.HoldRequest
 	for _, s := range seats {
-		w.Items = append(w.Items, shop.WishItem{Seat: s})
+		w.Items = append(w.Items, shop.HoldItem{Seat: s})
 	}
 	return w
 }

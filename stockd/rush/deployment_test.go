@@ -188,7 +188,7 @@ func (s *fakeShop) hold(r *http.Request) (int, any) {
 		delete(s.faults, "expire passes")
 		return problemOf(403, "admission-required")
 	}
-	var w shop.Wish
+	var w shop.HoldRequest
 	_ = json.NewDecoder(r.Body).Decode(&w)
 	if s.holdRequests++; s.holdRequests%7 == 0 {
 		return problemOf(503, "segment-moving")

@@ -86,9 +86,9 @@ func checkSizes(parts []*zip.File, unpackedMax uint64) error {
 		}
 	}
 	if all > unpackedMax || others > otherPartsMax {
-		return tableError("the workbook is too large when it is unpacked (at most %d MB, of which %d MB outside its sheets): "+
-			"delete its pictures and other sheets, or save it as CSV UTF-8", unpackedMax>>20,
-			min(unpackedMax, otherPartsMax)>>20)
+		return tableError("the workbook is too large when it is unpacked (at most %d MB, of which %d MB outside its "+
+			"sheets): delete its pictures and other sheets, or save it as CSV UTF-8",
+			unpackedMax>>20, min(unpackedMax, otherPartsMax)>>20)
 	}
 	return nil
 }

@@ -194,10 +194,11 @@ func (s *growthRun) measureReads(ctx context.Context) error {
 func (s *growthRun) measureHolds(ctx context.Context) error {
 	for _, h := range []struct {
 		what, event string
-		wish        shop.Wish
+		wish        shop.HoldRequest
 	}{
-		{"hold two best seats, alone (p50)", "hall", shop.Wish{Best: &shop.WishBest{Quantity: 2}}},
-		{"hold a place of the area, alone (p50)", "field", shop.Wish{Items: []shop.WishItem{{Area: "floor", Quantity: 1}}}},
+		{"hold two best seats, alone (p50)", "hall", shop.HoldRequest{Best: &shop.BestAvailable{Quantity: 2}}},
+		{"hold a place of the area, alone (p50)", "field", shop.HoldRequest{Items: []shop.HoldItem{{Area: "floor",
+			Quantity: 1}}}},
 	} {
 		var all []time.Duration
 		for range 300 {

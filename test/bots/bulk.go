@@ -39,7 +39,7 @@ var bulkBuyer = adversary{
 
 // buy holds n units, pays for them, and returns the number of tickets issued.
 func (s *scenario) buy(ctx context.Context, v *shop.Client, n int) (int, error) {
-	h, err := v.Hold(ctx, s.room, shop.Wish{Items: []shop.WishItem{{Area: area, Quantity: n}}})
+	h, err := v.Hold(ctx, s.room, shop.HoldRequest{Items: []shop.HoldItem{{Area: area, Quantity: n}}})
 	if err != nil {
 		return 0, err
 	}

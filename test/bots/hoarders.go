@@ -49,7 +49,7 @@ func (s *scenario) hoard(ctx context.Context, v *shop.Client) (time.Duration, er
 		ExpiresAt time.Time `json:"expires_at"`
 	}
 	_, _, err := v.Do(ctx, shop.Call{Method: http.MethodPost, Path: shop.EventPath(s.room) + "/holds", Into: &h,
-		Body: shop.Wish{Items: []shop.WishItem{{Area: area, Quantity: hoardedEach}}}})
+		Body: shop.HoldRequest{Items: []shop.HoldItem{{Area: area, Quantity: hoardedEach}}}})
 	if err != nil {
 		return 0, err
 	}

@@ -16,7 +16,7 @@ const area, section = "floor", "stalls"
 // scenarioTimeout aborts a stuck scenario. No metric depends on it.
 const scenarioTimeout = 5 * time.Minute
 
-var oneTicket = shop.Wish{Items: []shop.WishItem{{Area: area, Quantity: 1}}}
+var oneTicket = shop.HoldRequest{Items: []shop.HoldItem{{Area: area, Quantity: 1}}}
 
 // freePlaces is the number of places that a network gets per edge without a proof of work or a delay.
 const freePlaces = 32

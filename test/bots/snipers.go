@@ -24,16 +24,16 @@ var (
 		name: "snipers", about: "returned tickets that go to programs which retry all the time, past earlier fans",
 		bound: atMost(0), capacity: releasedHolds, options: "rate 100", needsBaseline: true, large: true,
 		run: func(ctx context.Context, s *scenario) (float64, error) {
-			return s.snipe(ctx, oneTicket, func(int) shop.Wish { return oneTicket })
+			return s.snipe(ctx, oneTicket, func(int) shop.HoldRequest { return oneTicket })
 		},
 	}
 	pairSnipers = adversary{
 		name: "snipers-pairs", about: "returned pairs that go to such programs while single seats are free",
 		bound: atMost(0), rows: pairsAndSingles(), options: "rate 100", needsBaseline: true,
 		run: func(ctx context.Context, s *scenario) (float64, error) {
-			return s.snipe(ctx, shop.Wish{Best: &shop.WishBest{Quantity: 2}}, func(row int) shop.Wish {
+			return s.snipe(ctx, shop.HoldRequest{Best: &shop.BestAvailable{Quantity: 2}}, func(row int) shop.HoldRequest {
 				prefix := section + "-" + strconv.Itoa(row+1) + "-"
-				return shop.Wish{Items: []shop.WishItem{{Seat: prefix + "1"}, {Seat: prefix + "2"}}}
+				return shop.HoldRequest{Items: []shop.HoldItem{{Seat: prefix + "1"}, {Seat: prefix + "2"}}}
 			})
 		},
 	}
@@ -50,7 +50,8 @@ func pairsAndSingles() []int { return append(slices.Repeat([]int{2}, releasedHol
 
 // snipe holds the tickets that held describes, and releases them one by one while fans and snipers request want. It
 // returns the number of holds that the snipers got.
-func (s *scenario) snipe(ctx context.Context, want shop.Wish, held func(i int) shop.Wish) (float64, error) {
+func (s *scenario) snipe(ctx context.Context, want shop.HoldRequest, held func(i int) shop.HoldRequest) (float64,
+	error) {
 	ctx, cancel := context.WithTimeout(ctx, scenarioTimeout)
 	defer cancel()
 	fans, err := s.admitVisitors(ctx, releasedHolds)

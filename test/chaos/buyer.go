@@ -66,7 +66,7 @@ func (b *buyer) release(ctx context.Context, h heldSeats) {
 
 // choose picks the items of a hold: usually seats of one section, and sometimes standing tickets, seats of a second
 // section, or a mix.
-func (b *buyer) choose() (segments []int, items []shop.WishItem) {
+func (b *buyer) choose() (segments []int, items []shop.HoldItem) {
 	for {
 		segment, labels := b.crowd.pick(b.rng)
 		switch {
@@ -74,11 +74,11 @@ func (b *buyer) choose() (segments []int, items []shop.WishItem) {
 			continue
 		case b.rng.IntN(sections) == 0 || len(labels) == 0:
 			return append(segments, b.crowd.seats.standing),
-				append(items, shop.WishItem{Area: standing, Quantity: 1 + b.rng.IntN(3)})
+				append(items, shop.HoldItem{Area: standing, Quantity: 1 + b.rng.IntN(3)})
 		}
 		segments = append(segments, segment)
 		for _, label := range labels {
-			items = append(items, shop.WishItem{Seat: label})
+			items = append(items, shop.HoldItem{Seat: label})
 		}
 		if len(segments) == 2 || b.rng.IntN(wideOneIn) > 0 {
 			return segments, items
@@ -90,7 +90,7 @@ func (b *buyer) choose() (segments []int, items []shop.WishItem) {
 const rejectedAfterRetry = "refused, perhaps with a copy on its way"
 
 // hold requests a hold on items and records it in the history. It reports whether the hold was granted.
-func (b *buyer) hold(ctx context.Context, segments []int, items []shop.WishItem) (h heldSeats, ok bool) {
+func (b *buyer) hold(ctx context.Context, segments []int, items []shop.HoldItem) (h heldSeats, ok bool) {
 	h = heldSeats{segment: segments[0], segments: segments}
 	if len(segments) > 1 {
 		h.segment = 0
@@ -98,7 +98,7 @@ func (b *buyer) hold(ctx context.Context, segments []int, items []shop.WishItem)
 	}
 	from := time.Now()
 	err := b.endpoint.call(ctx, h.segment, func(c *shop.Client) (err error) {
-		h.Hold, err = c.Hold(ctx, eventSlug, shop.Wish{Items: items})
+		h.Hold, err = c.Hold(ctx, eventSlug, shop.HoldRequest{Items: items})
 		return err
 	})
 	p := problemOf(err)
@@ -257,7 +257,7 @@ func (b *buyer) fetchTickets(ctx context.Context, o shop.Order) bool {
 // holdSpare holds a seat that the crowd does not compete for.
 func (b *buyer) holdSpare(ctx context.Context) (heldSeats, bool) {
 	segment, label := b.crowd.spareSeat()
-	return b.hold(ctx, []int{segment}, []shop.WishItem{{Seat: label}})
+	return b.hold(ctx, []int{segment}, []shop.HoldItem{{Seat: label}})
 }
 
 // buy orders a hold, pays, and fetches the tickets.

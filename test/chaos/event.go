@@ -52,7 +52,7 @@ func newChart(name string, sections int) *chart.Chart {
 
 // putOnSale imports the charts and opens both events through the API. They require no waiting room, because the faults
 // target the inventory.
-func putOnSale(ctx context.Context, place demo.Place) error {
+func putOnSale(ctx context.Context, place demo.SetupTarget) error {
 	ops := shop.New(shop.Options{URL: place.API, Key: place.APIKey})
 	return errors.Join(openEvent(ctx, ops, place.Event, newChart("Chaos", sections)),
 		openEvent(ctx, ops, matineeSlug, newChart("Matinee", matineeSections)))

@@ -37,7 +37,7 @@ func (b *buyer) visitMatinee(ctx context.Context) bool {
 	label := fmt.Sprintf("S%d-%d-%d", n%matineeSections+1, n/matineeSections/rowSeats+1, n/matineeSections%rowSeats+1)
 	var h shop.Hold
 	if !b.callMatinee(ctx, func(c *shop.Client) (err error) {
-		h, err = c.Hold(ctx, matineeSlug, shop.Wish{Items: []shop.WishItem{{Seat: label}}})
+		h, err = c.Hold(ctx, matineeSlug, shop.HoldRequest{Items: []shop.HoldItem{{Seat: label}}})
 		return err
 	}) {
 		return true

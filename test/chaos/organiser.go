@@ -50,9 +50,9 @@ func (d *deployment) organise(ctx context.Context) error {
 
 // round moves three random rows, or some area units, through all allocations, and then resizes the area.
 func (o *organiser) round(ctx context.Context) {
-	request := shop.MoveWish{Area: new(standing), Quantity: new(1 + o.rng.IntN(standingMax/10))}
+	request := shop.MoveRequest{Area: new(standing), Quantity: new(1 + o.rng.IntN(standingMax/10))}
 	if o.rng.IntN(3) > 0 {
-		request = shop.MoveWish{}
+		request = shop.MoveRequest{}
 		for range 3 {
 			request.Rows = append(request.Rows, fmt.Sprintf("S%d-2", 1+o.rng.IntN(sections)))
 		}

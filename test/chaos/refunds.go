@@ -104,10 +104,10 @@ func (b *buyer) awaitOutcome(ctx context.Context, h heldSeats, o shop.Order, p s
 	if !ok || o.State == "issued" {
 		return o, ok
 	}
-	var seats []shop.WishItem
+	var seats []shop.HoldItem
 	for _, line := range h.Items {
 		if line.Seat != "" {
-			seats = append(seats, shop.WishItem{Seat: line.Seat})
+			seats = append(seats, shop.HoldItem{Seat: line.Seat})
 		}
 	}
 	if len(seats) > 0 && b.rng.IntN(2) == 0 { // compete for the seats with another hold

@@ -64,7 +64,7 @@ func (r *rivals) holdAgain(ctx context.Context, c *shop.Client, b *buyer, t targ
 	if t.holdSurvives {
 		_ = c.Release(ctx, t.hold.Hold) // succeeds at most once
 	}
-	if h, err := c.Hold(ctx, eventSlug, shop.Wish{Items: []shop.WishItem{{Seat: t.seat()}}}); err == nil {
+	if h, err := c.Hold(ctx, eventSlug, shop.HoldRequest{Items: []shop.HoldItem{{Seat: t.seat()}}}); err == nil {
 		r.win(t)
 		b.buy(ctx, heldSeats{Hold: h})
 	}

@@ -125,7 +125,7 @@ func (p *pair) refundDecide(o *Order, now int64) {
 	if rapid.IntRange(0, 9).Draw(p.T, "foreign") == 0 {
 		seats = append(seats, stock.NewSeatID(1, 999))
 	}
-	code, err := p.db.RefundDecide(p.ctx, &ledger.RefundWish{ID: id, Order: o.ID, Seats: seats, Reason: "r",
+	code, err := p.db.RefundDecide(p.ctx, &ledger.RefundRequest{ID: id, Order: o.ID, Seats: seats, Reason: "r",
 		Void: "refunded", Actor: "a"}, time.UnixMilli(now))
 	p.must(err)
 	simulated, err := p.sim.RefundDecide(o.ID, id, noID, seats, now)

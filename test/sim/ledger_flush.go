@@ -267,7 +267,7 @@ var legalMoves = map[stock.Kind][][2]stock.State{
 	stock.KindLeg: {{0, 1}}, stock.KindUnleg: {{1, 0}, {2, 0}}, stock.KindAllot: {{0, 0}},
 }
 
-func (f *flush) writeSeat(op *flushOp, s *segmentRow, m stock.Move) error {
+func (f *flush) writeSeat(op *flushOp, s *segmentRow, m stock.SeatTransition) error {
 	seat := s.seats[m.Seat.Index()]
 	takes := op.Kind == stock.KindHold || op.Kind == stock.KindLeg
 	if takes && op.Area {

@@ -153,7 +153,8 @@ func blocks(seats []evidenceKey, op *stock.Op) bool {
 }
 
 func (k seatKey) movedBy(op *stock.Op) bool {
-	return k.event == op.Event && slices.ContainsFunc(op.Moves, func(m stock.Move) bool { return m.Seat == k.seat })
+	return k.event == op.Event && slices.ContainsFunc(op.Moves,
+		func(m stock.SeatTransition) bool { return m.Seat == k.seat })
 }
 
 // seat returns the row of a seat, or nil for an area unit that does not exist.

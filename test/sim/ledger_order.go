@@ -175,7 +175,7 @@ func (l *Ledger) take(facts []Fact, pins map[uuid.UUID]int, now int64) ([]Verdic
 			out[i].Code = steps.FactOrphan
 			if f.Kind == steps.PaymentAuthorized || f.Kind == steps.PaymentCaptured {
 				l.enqueueJob(Job{Dedup: "orphan:" + f.Ref, Topic: steps.TopicOrphan, Due: now + l.OrphanGrace,
-					Back: steps.Back{Ref: f.Ref, Amount: f.Amount, Posted: f.Kind == steps.PaymentCaptured}})
+					Reversal: steps.Reversal{Ref: f.Ref, Amount: f.Amount, Posted: f.Kind == steps.PaymentCaptured}})
 			}
 		} else {
 			code, err := l.apply(p, f, pins[p.OrderID], now)
@@ -274,7 +274,7 @@ func (l *Ledger) pinned(o *Order, attempt int32) (n int) {
 func (l *Ledger) reversePayment(p *Payment, captured bool, amount, now int64) {
 	if !captured {
 		l.enqueueJob(Job{Dedup: "void:" + p.ID.String(), Topic: steps.TopicVoid, Due: now,
-			Back: steps.Back{Ref: p.ProviderRef, Payment: p.ID}})
+			Reversal: steps.Reversal{Ref: p.ProviderRef, Payment: p.ID}})
 		return
 	}
 	if l.refunded(p.ID) {
@@ -295,10 +295,11 @@ func (l *Ledger) CaptureFail(id, payment uuid.UUID, now int64) (bool, error) {
 	if p := l.payments[payment]; p != nil && p.Placed {
 		p.Placed, p.State = false, steps.PaymentFailed
 	}
-	l.enqueueJob(Job{Dedup: "unsell:" + id.String(), Topic: steps.TopicUnsell, Due: now, Back: steps.Back{Order: id}})
+	l.enqueueJob(Job{Dedup: "unsell:" + id.String(), Topic: steps.TopicUnsell, Due: now,
+		Reversal: steps.Reversal{Order: id}})
 	if p := l.payments[payment]; p != nil {
 		l.enqueueJob(Job{Dedup: "void:" + p.ID.String(), Topic: steps.TopicVoid, Due: now,
-			Back: steps.Back{Ref: p.ProviderRef, Payment: p.ID}})
+			Reversal: steps.Reversal{Ref: p.ProviderRef, Payment: p.ID}})
 	}
 	return true, l.move(o, steps.Cancelled, steps.EventCaptureFail, o.Attempt, 0, now)
 }

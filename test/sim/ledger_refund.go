@@ -126,13 +126,14 @@ func (l *Ledger) endLines(o *Order, by uuid.UUID, seats []stock.SeatID, now int6
 		}
 	}
 	o.Ended = ended
-	l.enqueueJob(Job{Dedup: "unsell:" + by.String(), Topic: steps.TopicUnsell, Due: now, Back: steps.Back{Order: o.ID}})
+	l.enqueueJob(Job{Dedup: "unsell:" + by.String(), Topic: steps.TopicUnsell, Due: now,
+		Reversal: steps.Reversal{Order: o.ID}})
 }
 
 func (l *Ledger) enqueueRefund(id uuid.UUID, now int64) {
 	r := l.refunds[id]
 	l.enqueueJob(Job{Dedup: "refund:" + id.String(), Topic: steps.TopicRefund, Due: now,
-		Back: steps.Back{Ref: l.payments[r.Payment].ProviderRef, Payment: r.Payment, Refund: id, Amount: r.Amount}})
+		Reversal: steps.Reversal{Ref: l.payments[r.Payment].ProviderRef, Payment: r.Payment, Refund: id, Amount: r.Amount}})
 }
 
 // newRefund returns an ID for an automatic refund.
@@ -284,7 +285,7 @@ func massRefundID(mass, ordered uuid.UUID) uuid.UUID {
 
 // Job is an outbox entry: a call to make after a commit. Due is in Unix milliseconds.
 type Job struct {
-	steps.Back
+	steps.Reversal
 	Dedup, Topic string
 	Due          int64
 	Done         bool

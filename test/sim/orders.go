@@ -283,7 +283,7 @@ func (t *task) applyFact(ctx context.Context, f Fact) (v Verdict, err error) {
 		if v.Code == steps.FactLate {
 			t.w.seen[SawPaidLate]++
 		}
-		t.Told(ctx, v.Code, v.Order)
+		t.AfterPaymentEvent(ctx, v.Code, v.Order)
 	}
 	return v, err
 }

@@ -116,7 +116,7 @@ func (p *process) startPayment(id uuid.UUID) {
 			return
 		}
 		t.eager = p.w.plan.eager && !p.w.healed && p.w.chance(2)
-		_, again, err := t.Pay(ctx, &o, &steps.Wish{Provider: bankName, At: t.Now()})
+		_, again, err := t.Pay(ctx, &o, &steps.PayRequest{Provider: bankName, At: t.Now()})
 		made := slices.ContainsFunc(o.Payments, func(p steps.Payment) bool { return p.Attempt == o.Attempt })
 		if again && err == nil && !made {
 			p.w.seen[SawPaymentResumed]++

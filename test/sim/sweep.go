@@ -116,7 +116,7 @@ func (p *process) runJob(job Job) {
 		if job.Topic == steps.TopicOrphan {
 			p.w.seen[SawOrphan]++
 		}
-		err := t.GiveBack(ctx, job.Topic, &job.Back)
+		err := t.GiveBack(ctx, job.Topic, &job.Reversal)
 		if err == nil && job.Topic == steps.TopicUnsell {
 			p.w.seen[SawUnsold]++
 		}

@@ -30,7 +30,7 @@ const BasePath = "/waiting_room/rooms"
 const maxBodyBytes = 16 << 10
 
 // FilterFunc serves the report on a room's bot filter, which depends on the site's configuration.
-type FilterFunc func(http.ResponseWriter, *http.Request, *line.Keeper) error
+type FilterFunc func(http.ResponseWriter, *http.Request, *line.Room) error
 
 // Routes returns the routes of the API.
 func Routes(serveFilter FilterFunc) []caddy.AdminRoute {
@@ -46,9 +46,9 @@ func listRooms(w http.ResponseWriter, r *http.Request) error {
 	if r.Method != http.MethodGet {
 		return Errorf(http.StatusMethodNotAllowed, "use GET")
 	}
-	var all []*line.Keeper
+	var all []*line.Room
 	line.Rooms.Range(func(_, value any) bool { // blocks reloads, so only collect here
-		all = append(all, value.(*line.Keeper))
+		all = append(all, value.(*line.Room))
 		return true
 	})
 	rooms := make([]Room, len(all))
@@ -64,10 +64,10 @@ func listRooms(w http.ResponseWriter, r *http.Request) error {
 
 func serveRoom(w http.ResponseWriter, r *http.Request, serveFilter FilterFunc) error {
 	name, action, _ := strings.Cut(strings.TrimPrefix(r.URL.Path, BasePath+"/"), "/")
-	var k *line.Keeper
+	var k *line.Room
 	line.Rooms.Range(func(key, value any) bool {
 		if key == name {
-			k = value.(*line.Keeper)
+			k = value.(*line.Room)
 		}
 		return k == nil
 	})
@@ -146,7 +146,7 @@ type Room struct {
 const describeTimeout = time.Second
 
 // Describe returns the current state of a room.
-func Describe(ctx context.Context, k *line.Keeper) Room {
+func Describe(ctx context.Context, k *line.Room) Room {
 	ctx, cancel := context.WithTimeout(ctx, describeTimeout)
 	defer cancel()
 	s := k.Status(ctx)

@@ -26,7 +26,7 @@ type roomChange struct {
 const changeTimeout = 10 * time.Second
 
 // applyChange sends c to the room's owner, and waits until it is durable and visible at this edge.
-func applyChange(ctx context.Context, k *line.Keeper, c host.Change) error {
+func applyChange(ctx context.Context, k *line.Room, c host.Change) error {
 	ctx, cancel := context.WithTimeout(ctx, changeTimeout)
 	defer cancel()
 	owner := k.Owner()
@@ -61,7 +61,7 @@ const modeChangeTimeout = time.Second
 
 // changeMode applies the action passthrough or enforce. If the owner is unreachable, passthrough applies to this edge
 // only. enforce always ends such a local passthrough.
-func changeMode(ctx context.Context, k *line.Keeper, c host.Change) error {
+func changeMode(ctx context.Context, k *line.Room, c host.Change) error {
 	if err := host.CheckReason(c.Reason); err != nil {
 		return ownerError(err)
 	}
@@ -79,11 +79,11 @@ func changeMode(ctx context.Context, k *line.Keeper, c host.Change) error {
 	case err == nil && passthrough:
 		k.SwitchLocal(false, c.Reason) // the room-wide passthrough replaces the local one
 		return nil
-	case err == nil, errors.Is(ctx.Err(), context.Canceled), !k.Runs():
+	case err == nil, errors.Is(ctx.Err(), context.Canceled), !k.Started():
 		return err
 	case passthrough:
 		k.SwitchLocal(true, c.Reason)
-	case !wasLocal || k.Through():
+	case !wasLocal || k.Passthrough():
 		return err
 	}
 	line.LastingLog().Warn("the room's owner is unreachable, so the change applies to this edge alone",
@@ -100,7 +100,7 @@ type codesJSON struct {
 }
 
 // issueCodes responds with new access codes, which are valid only in the room's current edition.
-func issueCodes(w http.ResponseWriter, r *http.Request, k *line.Keeper, c roomChange) error {
+func issueCodes(w http.ResponseWriter, r *http.Request, k *line.Room, c roomChange) error {
 	ctx, cancel := context.WithTimeout(r.Context(), changeTimeout)
 	defer cancel()
 	owner := k.Owner()
@@ -124,7 +124,7 @@ func issueCodes(w http.ResponseWriter, r *http.Request, k *line.Keeper, c roomCh
 }
 
 // resolveCode sets c.Serial to the serial number of the access code c.Code.
-func resolveCode(k *line.Keeper, c *roomChange) (err error) {
+func resolveCode(k *line.Room, c *roomChange) (err error) {
 	edition, _ := k.Edition()
 	if c.Serial, _, err = k.Keys().AccessCodes(k.Name, edition).Read(c.Code); err != nil {
 		return Errorf(http.StatusBadRequest, "code: %v", err)

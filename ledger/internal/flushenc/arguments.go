@@ -91,7 +91,7 @@ func generationAndAttempt(op *stock.Op) (generation, attempt int32) {
 }
 
 // packType returns a seat's entry in s_type: the allocation in the high byte and the ticket type in the low byte.
-func packType(m stock.Move) int16 { return int16(m.Allocation)<<8 | m.Type }
+func packType(m stock.SeatTransition) int16 { return int16(m.Allocation)<<8 | m.Type }
 
 // CheckOrder returns an error for an order that would make the server reject the whole batch.
 func CheckOrder(o *stock.NewOrder) error {

@@ -24,7 +24,7 @@ type person struct {
 func (w *world) join() {
 	w.joined++
 	p := &person{sniper: w.joined%sniperRatio == 0, firstPoll: -1}
-	p.Asker = returns.Asker{Tid: w.id(), Edition: 1, Rank: uint64(w.joined), Wish: returns.Wish{
+	p.Asker = returns.Asker{Tid: w.id(), Edition: 1, Rank: uint64(w.joined), Wish: returns.Request{
 		Categories: 1, Quantity: int32(1 + w.rng.IntN(partyMax)),
 	}}
 	p.Wish.Together, p.Wish.Run = p.Wish.Quantity > 1, (&stock.Ask{Quantity: p.Wish.Quantity}).ShortestRun()
@@ -43,7 +43,7 @@ func (w *world) poll(p *person) {
 		if hold, open := w.waitlist.Open(p.Tid); open {
 			w.waitlist.Ended(p.Tid, hold, w.sold[hold])
 		}
-		turn := w.waitlist.Hear(w.clock(), returns.Word{Say: returns.Asks, Asker: p.Asker})
+		turn := w.waitlist.Hear(w.clock(), returns.Message{Say: returns.Asks, Asker: p.Asker})
 		if p.lastPoll = w.now; p.firstPoll < 0 {
 			p.firstPoll = w.now
 		}
@@ -101,7 +101,7 @@ func (w *world) tryHold(p *person, list []stock.SegmentNo, how stock.Together) {
 			}
 			w.after(w.networkDelay(), func() {
 				p.busy = false
-				w.schedulePoll(p, w.waitlist.Hear(w.clock(), returns.Word{Say: returns.Refused, Asker: p.Asker}))
+				w.schedulePoll(p, w.waitlist.Hear(w.clock(), returns.Message{Say: returns.Refused, Asker: p.Asker}))
 			})
 			return
 		}
@@ -132,7 +132,7 @@ func (w *world) useHold(p *person, s *segment, a stock.Answer) {
 	w.result.Holds++
 	hold := a.Hold.ID
 	w.after(w.networkDelay(), func() {
-		w.waitlist.Hear(w.clock(), returns.Word{Say: returns.Got, Asker: p.Asker, Hold: hold})
+		w.waitlist.Hear(w.clock(), returns.Message{Say: returns.Got, Asker: p.Asker, Hold: hold})
 	})
 	if w.rng.IntN(10) > 0 {
 		w.sold[hold] = true

@@ -92,7 +92,7 @@ type world struct {
 	n        int
 	tasks    tasks
 	rng      *rand.Rand
-	waitlist *returns.Line
+	waitlist *returns.Waitlist
 	segments []*segment
 	people   []*person // buyers who have not paid yet
 	joined   int
@@ -122,7 +122,7 @@ func newWorld(cfg Config) *world {
 		w.segments = append(w.segments, &segment{engine: stock.NewSegment(layout, event, no), no: no})
 		places = append(places, returns.Place{No: no, Home: no, Categories: 1})
 	}
-	w.waitlist = returns.NewLine(places)
+	w.waitlist = returns.NewWaitlist(places)
 	return w
 }
 

@@ -14,7 +14,7 @@ const overviewTTL = 10 * time.Second
 
 // Reports provides the financial data of the operator or of one organiser, and caches the overview.
 type Reports struct {
-	source       *finance.Desk
+	source       *finance.Service
 	ReadOverview func(context.Context, time.Time) (*finance.Overview, error)                     // from source
 	ReadDetail   func(ctx context.Context, of string) ([]finance.Table, error)                   // from source
 	Export       func(context.Context, finance.ExportOptions, io.Writer) (rows int64, err error) // from source
@@ -39,7 +39,7 @@ type overviewLoad struct {
 const loadTimeout = 10 * time.Minute
 
 // NewReports returns the reports that are read from desk.
-func NewReports(desk *finance.Desk) *Reports {
+func NewReports(desk *finance.Service) *Reports {
 	return &Reports{source: desk, ReadOverview: desk.Overview, ReadDetail: desk.Detail, Export: desk.Export,
 		organisers: map[string]*Reports{}}
 }

@@ -14,7 +14,7 @@ type Server struct {
 }
 
 // New returns a Server that reads from desk. If desk is nil, all requests are rejected.
-func New(shared *rest.Shared, desk *finance.Desk) *Server {
+func New(shared *rest.Shared, desk *finance.Service) *Server {
 	s := &Server{Shared: shared}
 	if desk != nil {
 		s.Reports = NewReports(desk)

@@ -30,6 +30,6 @@ type Node interface {
 	Subscribe(event stock.EventID, last string) (<-chan node.Delta, func())
 	EventNode(event stock.EventID) (owner node.Owner, self bool)
 	Awaited(event stock.EventID) uint64
-	Turn(ctx context.Context, event stock.EventID, word returns.Word) (turn returns.Turn, known bool)
-	TellTurn(event stock.EventID, word returns.Word)
+	Turn(ctx context.Context, event stock.EventID, word returns.Message) (turn returns.Turn, known bool)
+	TellTurn(event stock.EventID, word returns.Message)
 }

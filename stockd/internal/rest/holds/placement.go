@@ -47,11 +47,11 @@ func (b placementBackend) SeatStates(ctx context.Context, event stock.EventID, s
 
 func (b placementBackend) Awaited(event stock.EventID) uint64 { return b.s.Node.Awaited(event) }
 
-func (b placementBackend) Turn(ctx context.Context, event stock.EventID, word returns.Word) (returns.Turn, bool) {
+func (b placementBackend) Turn(ctx context.Context, event stock.EventID, word returns.Message) (returns.Turn, bool) {
 	return b.s.Node.Turn(ctx, event, word)
 }
 
-func (b placementBackend) TellTurn(event stock.EventID, word returns.Word) {
+func (b placementBackend) TellTurn(event stock.EventID, word returns.Message) {
 	b.s.Node.TellTurn(event, word)
 }
 

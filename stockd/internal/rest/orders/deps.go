@@ -21,7 +21,7 @@ type Orders interface {
 	Leave(ctx context.Context, id uuid.UUID, request stock.Request) (ledger.Order, error)
 	Offer(ctx context.Context, o *ledger.Order) (*ledger.Late, error)
 	AnswerOffer(ctx context.Context, id uuid.UUID, yes bool) (again bool, err error)
-	Refund(ctx context.Context, wish *ledger.RefundWish) (again bool, err error)
+	Refund(ctx context.Context, wish *ledger.RefundRequest) (again bool, err error)
 	Refunds(ctx context.Context, order uuid.UUID) ([]ledger.Refund, error)
 	Invoices(ctx context.Context, order uuid.UUID) ([]ledger.Invoice, error)
 	AttemptsLeft(o *ledger.Order) int32

@@ -252,7 +252,7 @@ func (s *Server) CancelOrder(w http.ResponseWriter, r *http.Request) error {
 	// With stop_payment, only an unpaid order is cancelled: if the payment completed first, the tickets must not be
 	// refunded.
 	if state := o.State; !body.StopPayment && (state == order.Paid || state == order.Issued) {
-		return s.refund(w, r, ev, o, key, &ledger.RefundWish{ID: refundID(req), Fingerprint: req.Fingerprint, Order: o.ID,
+		return s.refund(w, r, ev, o, key, &ledger.RefundRequest{ID: refundID(req), Fingerprint: req.Fingerprint, Order: o.ID,
 			Reason: "cancelled"}, http.StatusOK)
 	}
 	if err := s.CheckOwner(r, stock.CoordinatorOf(o.ID)); err != nil {

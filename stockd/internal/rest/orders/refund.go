@@ -129,14 +129,14 @@ func (s *Server) RefundOrder(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	return s.refund(w, r, ev, o, key, &ledger.RefundWish{ID: refundID(req), Fingerprint: req.Fingerprint, Order: o.ID,
+	return s.refund(w, r, ev, o, key, &ledger.RefundRequest{ID: refundID(req), Fingerprint: req.Fingerprint, Order: o.ID,
 		Seats: seats, Reason: body.Reason.String()}, http.StatusCreated)
 }
 
 // refund requests a refund and sends the updated order. Staff can refund at any time, and buyers until the event's
 // refund deadline.
 func (s *Server) refund(w http.ResponseWriter, r *http.Request, ev *rest.Event, of *ledger.Order, key *rest.Key,
-	req *ledger.RefundWish, status int) error {
+	req *ledger.RefundRequest, status int) error {
 	req.Void, req.Actor, req.Own = order.VoidRefunded, "buyer", key == nil
 	switch until, err := s.RefundsUntil(r.Context(), ev, of); {
 	case err != nil:
@@ -192,7 +192,8 @@ func checkedInProblem(ev *rest.Event, seats []stock.SeatID) *problem.Problem {
 
 // checkTransfers adds to a buyer's refund request the transferred tickets that the buyer has received back, as proven
 // by their tokens. It returns the labels of the requested seats whose tickets have another holder.
-func (s *Server) checkTransfers(r *http.Request, ev *rest.Event, req *ledger.RefundWish) (given []string, err error) {
+func (s *Server) checkTransfers(r *http.Request, ev *rest.Event, req *ledger.RefundRequest) (given []string,
+	err error) {
 	if !req.Own {
 		return nil, nil
 	}

@@ -129,7 +129,7 @@ func ticketProblem(err error) *Problem {
 	if !errors.As(err, &rejected) {
 		return nil
 	}
-	if rejected.Why == ledger.ChangeOtherWish {
+	if rejected.Why == ledger.ChangeIDReused {
 		return New(KeyReused, "Use a new key for a different request.")
 	}
 	why, known := TicketRejections[rejected.Why]

@@ -25,7 +25,7 @@ type Orders interface {
 	TicketRules(ctx context.Context, event stock.EventID) (ledger.TicketRules, error)
 	SetTicketRules(ctx context.Context, event stock.EventID, r ledger.TicketRules) error
 	TicketChanges(ctx context.Context, order uuid.UUID) (map[stock.SeatID]ledger.LineChanges, error)
-	NameTicket(ctx context.Context, w order.NameWish) (t ledger.Ticket, again bool, err error)
+	NameTicket(ctx context.Context, w order.NameRequest) (t ledger.Ticket, again bool, err error)
 	OfferTicket(ctx context.Context, ticket, request uuid.UUID, expires time.Time) (o order.Offer, again bool, err error)
 	OfferCode(offer uuid.UUID, hash []byte) string
 	CancelOffer(ctx context.Context, ticket, offer uuid.UUID) (again bool, err error)

@@ -65,7 +65,8 @@ func (s *Server) NameTicket(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	change := order.NameWish{Ticket: t.ID, Name: name, DocumentMax: ev.Limits[stock.DimensionDocument], Force: key != nil}
+	change := order.NameRequest{Ticket: t.ID, Name: name, DocumentMax: ev.Limits[stock.DimensionDocument],
+		Force: key != nil}
 	kept := holderBody{Name: &name}
 	if document != "" {
 		pseudonym := s.Pseudonym("document", ev, document)
