@@ -8,7 +8,7 @@ SQLC := CGO_ENABLED=0 $(GO) tool -modfile=scripts/tools/go.mod sqlc
 TEST_FLAGS ?= -timeout 25m
 PKG = ./...
 
-.PHONY: help demo test test-short browser browser-walk screenshot race race-core check bench load sim sim-room mutants chaos bots fuzz generate build package clean postgres nginx dokuwiki freeze-schema
+.PHONY: help docs demo test test-short browser browser-walk screenshot race race-core check bench load sim sim-room mutants chaos bots fuzz generate build package clean postgres nginx dokuwiki freeze-schema
 
 help: ## Show the targets.
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | awk -F':.*## ' '{printf "  make %-13s %s\n", $$1, $$2}'
@@ -21,19 +21,19 @@ bin/stockd: FORCE
 bin/caddy: FORCE
 	./xcaddy.sh
 
-package: build ## Make a Debian package and an archive of both programs, in dist/.
+package: build ## Build a Debian package and an archive of both programs in dist/.
 	scripts/package.sh
 
-postgres: ## Get a Postgres server where the machine has none.
+postgres: ## Install a Postgres server if there is none.
 	@scripts/need-postgres.sh
 
-nginx: ## Get an nginx where the machine has none, to put a cache in front of an edge.
+nginx: ## Install nginx if there is none, for the cache and proxy tests.
 	@scripts/need-nginx.sh
 
 dokuwiki: ## Install Debian's DokuWiki and PHP, the unmodified site of the browser tests.
 	@scripts/need-dokuwiki.sh
 
-demo: postgres build ## Run the whole thing here; RUSH=1 sends a crowd and reconciles, BOTS=1 a farm with it.
+demo: postgres build ## Run a complete local deployment; RUSH=1 adds simulated buyers and reconciles, BOTS=1 adds a bot farm.
 	bin/stockd demo $(if $(RUSH),--rush) $(if $(BOTS),--bots) $(DEMO_FLAGS)
 
 test: postgres nginx ## Run all tests against a private Postgres; PKG=./stockd/stock selects packages.
@@ -55,7 +55,7 @@ browser-walk: postgres build ## Run one browser test, from the queue to the tick
 screenshot: ## Run the same test and write the README's image, docs/images/demo.png.
 	SCREENSHOT="$(CURDIR)/docs/images/demo.png" $(MAKE) browser-walk
 
-race: postgres nginx ## All tests under the race detector, the nodes of the cluster tests too.
+race: postgres nginx ## Run all tests, and the nodes that they start, under the race detector.
 	$(GO) test -race $(TEST_FLAGS) $(PKG)
 
 RACE_PACKAGES = ./stockd/node ./stockd/rooms ./stockd/cluster ./stockd/api/conns ./stockd/api/shed ./room/host \
@@ -65,42 +65,42 @@ race-core: postgres ## Run the concurrent packages and a few cluster tests under
 	PKG="$(RACE_PACKAGES)" scripts/test.sh -race $(TEST_FLAGS)
 	PKG="./caddymodule ./stockd/api" scripts/test.sh -race -run '^Test($(RACE_CLUSTER_TESTS))$$' $(TEST_FLAGS)
 
-check: ## Format, vet, static analysis, generated code, Caddyfile, OpenAPI, links.
+check: ## Check formatting, lint, API compatibility, generated code, the Caddyfile, OpenAPI and links.
 	scripts/check.sh
 
-bench: postgres build ## Holds beside what teams build with Redis or Postgres alone, ten times the usual size, then benchmarks with limits; BENCH_FLAGS="-rounds 1" is quicker.
+bench: postgres build ## Compare holds with Redis and Postgres designs, then run the benchmarks; BENCH_FLAGS="-rounds 1" is quicker.
 	$(GO) build -o bin/bench ./test/bench/cmd
 	redis=$$(scripts/need-redis.sh) && bin/bench -redis-server "$$redis" $(BENCH_FLAGS)
 	bin/bench -growth
 	scripts/bench.sh
 
-freeze-schema: postgres ## Release today's schema: from then on its migrations are not edited, and its data must run forward.
+freeze-schema: postgres ## Release the current schema: freeze its migrations, and save a sample ledger for migration tests.
 	scripts/freeze-schema.sh
 
-load: postgres ## A flood, 50,000 idle connections, a stop with 50,000 holds, a crash beside years of events; prints what was measured.
+load: postgres ## Run the overload tests and print their measurements.
 	$(GO) test -tags load -run TestLoad -v -count=1 -timeout 30m ./stockd/api
 
 SEEDS ?= 10000
 PEOPLE ?= 1000000
-sim: ## Simulate SEEDS=10000 runs of a cluster under faults; SEED=7 prints the trace of one.
+sim: ## Simulate SEEDS=10000 cluster runs with faults; SEED=7 prints the trace of one.
 	$(GO) run ./test/sim/cmd $(if $(SEED),-seed $(SEED),-seeds $(SEEDS))
 
-sim-room: ## Simulate a sale of PEOPLE=1000000 at a waiting room under faults; SEED=7 takes another course.
+sim-room: ## Simulate a waiting room with PEOPLE=1000000 visitors and faults; SEED=7 selects another run.
 	$(GO) run ./test/sim/crowd/cmd -people $(PEOPLE) $(if $(SEED),-seed $(SEED)) $(SIM_FLAGS)
 
 FUZZTIME ?= 30s
-fuzz: postgres ## Every fuzz target for FUZZTIME=30s; FUZZ="FuzzSync FuzzTook" takes these only, GUIDED=no spares the second build.
+fuzz: postgres ## Run every fuzz target for FUZZTIME=30s; FUZZ="FuzzSync" selects targets, GUIDED=no skips the instrumented build.
 	GO="$(GO)" FUZZTIME=$(FUZZTIME) GUIDED=$(or $(GUIDED),yes) scripts/fuzz.sh $(FUZZ)
 
-mutants: ## Break the code and the simulated ledger on purpose; each mutant has to be caught.
+mutants: ## Inject bugs into the code and the simulated ledger, and check that the simulator detects each.
 	$(GO) run ./test/sim/cmd -mutants -seeds 2000
 
-chaos: postgres build ## Break a real cluster under load and check every promise; SECONDS=60 is the least, CHAOS_FLAGS="-faults kill,pause" chooses, PATRONI=1 adds Patroni.
+chaos: postgres build ## Inject faults into a real cluster for SECONDS=60; CHAOS_FLAGS="-faults kill,pause" selects, PATRONI=1 adds Patroni.
 	$(if $(PATRONI),scripts/need-patroni.sh)
 	$(GO) build -o bin/chaos ./test/chaos/cmd
 	bin/chaos -seconds $(or $(SECONDS),60) $(if $(PATRONI),-patroni) $(CHAOS_FLAGS)
 
-bots: postgres build ## Attack a real deployment as bots do, with the filter and without it; BOTS_FLAGS="-small -only ghosts" chooses.
+bots: postgres build ## Attack a local deployment with and without the bot filter; BOTS_FLAGS="-small -only ghosts" selects.
 	$(GO) build -o bin/bots ./test/bots/cmd
 	bin/bots $(BOTS_FLAGS)
 
@@ -108,7 +108,10 @@ generate: ## Write ledger/db from queries/, ledger/migrations/ and ledger/functi
 	$(SQLC) generate
 	$(GO) run ./charts/arena > charts/arena.json
 
-clean: ## Remove what was built.
+docs: ## Regenerate the manual's reference pages and its table of API operations.
+	UPDATE=1 $(GO) test -count=1 -run 'TestReference|TestAPIDocNames' . ./stockd/api ./stockd/command ./stockd/config
+
+clean: ## Remove the build output.
 	rm -rf bin dist
 
 FORCE:

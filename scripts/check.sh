@@ -26,8 +26,8 @@ scripts/check-api.sh
 step "sqlc diff: ledger/db is what queries/, the migrations and the functions say"
 CGO_ENABLED=0 go tool -modfile=scripts/tools/go.mod sqlc diff
 
-step "house rules, OpenAPI, links of the docs"
-go test -count=1 -run 'House|OpenAPI|Links' . ./stockd/api
+step "house rules, the OpenAPI contract, and the manual's links and reference pages"
+go test -count=1 -run '^Test(House|Contract|Links|Reference)' . ./stockd/api
 
 step "Caddyfile: formatted, adapts and validates"
 ./xcaddy.sh
