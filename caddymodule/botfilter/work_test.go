@@ -26,7 +26,7 @@ const (
 	librarySolution = `{"counter":137,"derivedKey":"8ad2d438b2de6321810adc169f50c5a03f21adbbf1756631e0204ac5843255f9"}`
 )
 
-// ourChallenge is the output of newWork, and ourSolution is altcha-lib's solution for it.
+// ourChallenge is the output of deriveWork, and ourSolution is altcha-lib's solution for it.
 const (
 	ourChallenge = `{"parameters":{"algorithm":"PBKDF2/SHA-256","cost":250,"expiresAt":1796120400,"keyLength":32,` +
 		`"keyPrefix":"723fb5882cb6cff67b1dfb7503ce0070","nonce":"694c508e41c0ef17814fd17678b96234",` +

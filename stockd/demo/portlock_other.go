@@ -5,4 +5,4 @@ package demo
 import "context"
 
 // lockPorts is a no-op on this platform. Two demos that start together may pick the same ports; one then fails.
-func turn(context.Context) (release func(), err error) { return func() {}, nil }
+func lockPorts(context.Context) (release func(), err error) { return func() {}, nil }
