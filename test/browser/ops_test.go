@@ -24,7 +24,7 @@ func TestOperatorControlsRoom(t *testing.T) {
 	ops.press("Set the rate")
 	ops.fill("People per second", "0", "Reason", "The bank is slow")
 	ops.press("Set the rate")
-	ops.expectText(".faults", "People per second: Over 0")
+	ops.expectText(".faults", "People per second: Must be above 0")
 	ops.fill("People per second", "7.5", "People inside at once", "40")
 	ops.press("Set the rate")
 	ops.expectText(".room", "0 / 40Let in per second0 / 7.5")

@@ -179,7 +179,7 @@ func (f *fan) checkSalePause(demo demoInfo, chromium context.Context) {
 	f.t.Helper()
 	ops := newFan(f.t, chromium, "ops", 0)
 	ops.do("open the admin page", chromedp.Navigate(demo.Admin), typeText("#key", "wrong"+kb.Enter))
-	ops.expectText("#sign-error", "The API key is not known")
+	ops.expectText("#sign-error", "The API key is unknown")
 	ops.checkPage("the sign-in form")
 	ops.do("sign in", typeText("#key", demo.APIKey+kb.Enter), visible("#board"))
 	ops.until("see both nodes", `document.querySelectorAll('#nodes tbody tr').length === 2`)
