@@ -36,7 +36,8 @@ type apikeyCreate struct {
 	Out       string   `type:"path" placeholder:"FILE" help:"Write the key to a file with mode 0600 instead of printing it."`
 }
 
-// parseExpiry parses --until as a last valid day, a time, or a duration from now. It returns the zero time for "".
+// parseExpiry parses the --until flag, which is a date (the key's last valid day), a timestamp, or a duration from now.
+// It returns the zero time for an empty string.
 func parseExpiry(text string, now time.Time) (time.Time, error) {
 	if text == "" {
 		return time.Time{}, nil

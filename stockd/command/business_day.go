@@ -20,7 +20,7 @@ type businessCommand struct {
 	JSON bool   `help:"Print JSON."`
 }
 
-// Run sets the end of the business day if --ends is given, then prints the schedule.
+// Run sets the time at which business days end, if --ends is given, and then prints the schedule of end times.
 func (b *businessCommand) Run(ctx context.Context, con console) error {
 	e := finance.DayEnd{At: b.Ends, Zone: b.Zone, By: currentUser()}
 	if (b.Ends == "") != (b.Zone == "") || b.From != "" && b.Ends == "" {

@@ -36,19 +36,20 @@ type demoCommand struct {
 	crowdFlags
 }
 
-// botRoomOptions configures the waiting room for --bots. It treats loopback addresses as separate networks, because all
-// simulated clients are local, and keeps the proof of work cheap enough for two cores to solve it for every client.
+// botRoomOptions configures the waiting room for the --bots flag. Because all simulated clients are local, it treats
+// loopback addresses as separate networks. It also keeps the proof of work cheap enough for two cores to solve it for
+// every client.
 const botRoomOptions = `places 32 {
 	private
 	work 100
 }`
 
-// rushPass is the TTL of a pass with --rush. Simulated buyers who leave without tickets keep their slots until it
-// expires, so ten minutes would fill the room. With much less than a minute, passes expire while requests queue on a
-// saturated machine, and the room admits even more buyers.
+// rushPass is the TTL of a waiting room pass during a load test (--rush). Simulated buyers who leave without tickets
+// keep their slots until their passes expire, so a TTL of ten minutes would fill the room. With a TTL much below a
+// minute, passes would expire while requests queue on a saturated machine, and the room would admit even more buyers.
 const rushPass = time.Minute
 
-// Run starts the demo and stops it when ctx is cancelled or, with --rush, when the simulation ends.
+// Run starts the demo. It stops the demo when ctx is cancelled or, with --rush, when the load test ends.
 func (c *demoCommand) Run(ctx context.Context, con console) (err error) {
 	crowd, err := c.config()
 	if err != nil {
@@ -137,8 +138,8 @@ func (c *demoCommand) options(con console) (demo.Options, error) {
 	}, nil
 }
 
-// findExecutable returns named if it is set, and otherwise the absolute path of the first of others that exists. If
-// none exists, it returns others[0].
+// findExecutable returns the explicitly named path, if it is not empty. Otherwise it returns the absolute path of the
+// first candidate that exists, or the first candidate unchanged if none exists.
 func findExecutable(named string, others ...string) string {
 	if named != "" {
 		return named
@@ -153,8 +154,8 @@ func findExecutable(named string, others ...string) string {
 	return others[0]
 }
 
-// findCaddyfile returns named if it is set, and otherwise the absolute path of the first of others that is a demo
-// Caddyfile, recognised by its use of $HTTP_PORT. It returns "" if there is none.
+// findCaddyfile returns the explicitly named path, if it is not empty. Otherwise it returns the absolute path of the
+// first candidate that is a demo Caddyfile, recognised by its use of $HTTP_PORT, or "" if there is none.
 func findCaddyfile(named string, others ...string) string {
 	if named != "" {
 		return named
@@ -204,7 +205,7 @@ type sweepCommand struct {
 // Run waits for the demo to exit, then removes its files.
 func (s *sweepCommand) Run() error { return demo.Sweep(s.Folder, os.Stdin) }
 
-// rush runs the simulated crowd and then reconciles the ledger. It fails if either finds a problem.
+// rush runs a load test with simulated buyers and then reconciles the ledger. It fails if either step finds a problem.
 func (c *demoCommand) rush(ctx context.Context, con console, d *demo.Demo, crowd rush.Config) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)

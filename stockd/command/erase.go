@@ -159,8 +159,9 @@ func parseIDs(what, prefix string, texts []string) (ids []uuid.UUID, err error) 
 	return ids, nil
 }
 
-// pseudonyms returns every pseudonym under which the ledger may store --buyer or --account: one per key in the secrets
-// file and per Unicode form of a name. The list for an unset flag is empty.
+// pseudonyms returns every pseudonym under which the ledger may store the value of --buyer or --account. There is one
+// for each combination of a key in the secrets file and a Unicode normalisation form of the name. The list for an unset
+// flag is empty.
 func (e *eraseCommand) pseudonyms() (buyers, owners []string, err error) {
 	if e.Buyer == "" && e.Account == "" || contact.IsPseudonym(e.Buyer) || contact.IsPseudonym(e.Account) {
 		if e.Buyer != "" {

@@ -54,7 +54,7 @@ type eventClose struct{ eventState }
 // Run closes the event.
 func (e *eventClose) Run(ctx context.Context, con console) error { return e.change(ctx, con, "closed") }
 
-// change fetches the event and sets its state, conditional on the fetched version.
+// change fetches the event and sets its state. The update fails if the event has changed since the fetch.
 func (e *eventState) change(ctx context.Context, con console, state string) error {
 	api, err := e.client()
 	if err != nil {

@@ -26,7 +26,8 @@ type stockChange struct {
 	DryRun bool   `help:"Validate and show the result without changing anything."`
 }
 
-// move runs an API call that returns an allocation move, and prints the move's outcome.
+// move makes an API call that returns an allocation move (a transfer of stock between allocations), and prints the
+// outcome.
 func (e *stockChange) move(con console, call func(*shop.Client) (shop.Move, error)) error {
 	api, err := e.client()
 	if err != nil {
@@ -143,7 +144,7 @@ func (e *eventMove) Run(ctx context.Context, con console) error {
 
 type eventMoves struct{ eventName }
 
-// Run prints the moves.
+// Run lists the event's planned and completed allocation moves.
 func (e *eventMoves) Run(ctx context.Context, con console) error {
 	api, err := e.client()
 	if err != nil {
@@ -171,7 +172,7 @@ type eventCancelMove struct {
 	Move string `arg:"" help:"The move's ID, as shown by stockd event moves."`
 }
 
-// Run cancels the move.
+// Run cancels a planned allocation move.
 func (e *eventCancelMove) Run(ctx context.Context, con console) error {
 	return e.move(con, func(api *shop.Client) (shop.Move, error) {
 		return api.CancelMove(ctx, e.Event, e.Move, e.Reason, e.DryRun)
@@ -184,7 +185,7 @@ type eventCapacity struct {
 	Capacity int    `arg:"" help:"The new capacity."`
 }
 
-// Run changes the capacity.
+// Run changes the capacity of a standing area.
 func (e *eventCapacity) Run(ctx context.Context, con console) error {
 	return e.move(con, func(api *shop.Client) (shop.Move, error) {
 		return api.SetCapacity(ctx, e.Event, e.Area, e.Capacity, e.Reason, e.DryRun)

@@ -131,7 +131,8 @@ func (e *eventChange) requestBody() (map[string]any, error) {
 	return change, nil
 }
 
-// resolveTimes replaces the local times in a change with times in zone.
+// resolveTimes interprets the flags that were given as local times in the named time zone, and stores the resulting
+// timestamps in the request body, change.
 func (e *eventChange) resolveTimes(zone string, change map[string]any) error {
 	for field, text := range map[string]*string{"ends_at": &e.EndsAt.local, "sales_until": &e.SalesUntil.local,
 		"doors_at": e.DoorsAt, "opens_at": e.OpensAt, "refunds_until": e.RefundsUntil} {
@@ -184,7 +185,8 @@ func parsePrice(ev *shop.Event, text string) (price map[string]any, err error) {
 	return price, nil
 }
 
-// parsePriceKey splits CATEGORY/TYPE. Both may contain slashes, so the longest matching category wins.
+// parsePriceKey splits CATEGORY/TYPE into a price category and a ticket type. Either name may itself contain slashes,
+// so the longest matching category is chosen.
 func parsePriceKey(ev *shop.Event, text string) map[string]any {
 	category, typ, _ := strings.Cut(text, "/")
 	for _, name := range ev.Categories {
@@ -195,7 +197,7 @@ func parsePriceKey(ev *shop.Event, text string) map[string]any {
 	return map[string]any{"category": category, "type": typ}
 }
 
-// parseStrictAmount converts major units with a decimal point or comma to minor units. It rejects more decimals than
+// parseStrictAmount converts an amount such as 89.50 or 89,50 to minor currency units. It rejects more decimals than
 // the currency has, because "1,000" could mean one thousand.
 func parseStrictAmount(text, currency string) (minor int64, err error) {
 	plain := strings.Replace(strings.TrimSpace(text), ",", ".", 1)

@@ -43,7 +43,7 @@ type codesCreate struct {
 	DryRun       bool     `help:"Validate the batch without creating codes."`
 }
 
-// Run creates the batch and prints its codes, one per line.
+// Run creates a batch of sale codes and prints them, one per line.
 func (c *codesCreate) Run(ctx context.Context, con console) error {
 	api, err := c.client()
 	if err != nil {
@@ -136,7 +136,7 @@ type codesList struct {
 	tableFlags
 }
 
-// Run prints the batches, or the codes of one.
+// Run lists the event's batches of sale codes or, if a batch is named, the codes in that batch.
 func (c *codesList) Run(ctx context.Context, con console) error {
 	if c.Batch != "" {
 		return c.fetch(ctx, con, c.apiFlags, shop.CodesPath(c.Event, c.Batch), map[string]string{})
@@ -168,7 +168,7 @@ type codesRevoke struct {
 	DryRun bool    `help:"Count the codes without revoking them."`
 }
 
-// Run revokes the batch, or only the code given by --code.
+// Run revokes a batch of sale codes, or only the code given by --code.
 func (c *codesRevoke) Run(ctx context.Context, con console) error {
 	api, err := c.client()
 	if err != nil {

@@ -167,8 +167,8 @@ func lineOf(text []byte, pointer string) int {
 	return 1 + bytes.Count(text[:at], []byte("\n"))
 }
 
-// seekChild advances d to the field or array index named part, within the object or array that start opened. It reports
-// whether the child exists.
+// seekChild advances the decoder to a child of the JSON object or array whose opening token is start. The part
+// parameter is the child's field name or array index. It reports whether the child exists.
 func seekChild(d *json.Decoder, start json.Token, part string) bool {
 	for i := 0; d.More(); i++ {
 		name := strconv.Itoa(i)

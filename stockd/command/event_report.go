@@ -26,7 +26,7 @@ type eventTill struct {
 	By     string `default:"person" enum:"person,order" help:"Print one row per person and payment method, or one per order."`
 }
 
-// Run shows the till report.
+// Run prints or saves the till report: the box office's takings and refunds for one day.
 func (e *eventTill) Run(ctx context.Context, con console) error {
 	return e.fetch(ctx, con, e.apiFlags, "/v1/till",
 		map[string]string{"event": e.Event, "day": e.Day, "person": e.Person, "by": e.By})

@@ -36,7 +36,8 @@ type eventFlags struct {
 	Stage    string   `placeholder:"PLACE" help:"Position of the stage: top, bottom, left, right, or coordinates such as 350,20."`
 }
 
-// fromSheet creates an event from a seat map and flags. It validates both with dry runs before it stores either.
+// fromSheet creates an event from a seat map file and the command's flags. It validates the seat map and the event with
+// dry runs before it stores either.
 func (e *eventCreate) fromSheet(ctx context.Context, con console, file []byte) error {
 	if e.Chart != "" {
 		return failure.ByMisuse(fmt.Errorf("--chart applies only to a JSON event; here %s is the seat map", e.File))

@@ -68,7 +68,8 @@ func (f *gateFiles) open(con console) (*gate.Checker, *gate.Log, error) {
 	return c, log, nil
 }
 
-// warnOfUnknownSeats reports scans whose seat is not recorded: an older gate made them, or the log was copied alone.
+// warnOfUnknownSeats prints a warning if any scans have no recorded seat. This happens if an older version of the gate
+// made the scans, or if the log was copied without its seats file.
 func warnOfUnknownSeats(con console, log string, seats gate.Seats, scans []gate.Scan) {
 	if n := seats.Unknown(scans); n > 0 {
 		fmt.Fprintf(con.err, "%d scans of %s have no seat in %s, so a second ticket for their seats is not detected; "+
@@ -82,7 +83,8 @@ type gateFetch struct {
 	Out   string `default:"gate.json" type:"path" help:"Output file (${default})."`
 }
 
-// Run downloads the bundle and validates it before saving, so that an invalid bundle never replaces a valid one.
+// Run downloads the gate bundle (an event's data for offline ticket checks). It validates the bundle before saving it,
+// so that an invalid bundle never replaces a valid one.
 func (g *gateFetch) Run(ctx context.Context, con console) error {
 	api, err := g.client()
 	if err != nil {
@@ -278,7 +280,8 @@ type gateUpload struct {
 // uploadBatch is the maximum number of scans per request.
 const uploadBatch = 400
 
-// Run uploads the scans, which is idempotent. It fails if any scan is a duplicate or belongs to a void ticket.
+// Run uploads the scan logs; repeating an upload is safe. It fails if any scan is a duplicate or belongs to a void
+// ticket.
 func (g *gateUpload) Run(ctx context.Context, con console) error {
 	scans, err := gate.ReadLog(g.Log)
 	if err != nil {

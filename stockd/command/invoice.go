@@ -24,8 +24,8 @@ type invoiceCommand struct {
 
 type invoiceMake struct{ ledgerFlags }
 
-// Run issues the outstanding documents. It is safe to interrupt and rerun, even while nodes issue them too
-// (invoice_every).
+// Run issues the outstanding invoices and credit notes. It is safe to interrupt and rerun, even while nodes also issue
+// them (see the invoice_every setting).
 func (i *invoiceMake) Run(ctx context.Context, con console) error {
 	db, err := i.open(ctx)
 	if err != nil {
@@ -47,7 +47,7 @@ type invoiceIssuer struct {
 
 var seriesText = regexp.MustCompile(`^[a-z0-9][a-z0-9-]{0,62}$`)
 
-// Run sets the issuer of future documents. Existing documents do not change.
+// Run sets the issuer that is printed on future invoices and credit notes. Existing ones do not change.
 func (i *invoiceIssuer) Run(ctx context.Context, con console) error {
 	text, err := textfile.Read(i.File)
 	if err != nil {

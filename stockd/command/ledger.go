@@ -35,7 +35,7 @@ func (l ledgerFlags) open(ctx context.Context) (*ledger.DB, error) {
 	return openLedger(ctx, dsn)
 }
 
-// with opens the ledger, calls do and closes the ledger.
+// with opens the ledger, passes it to the callback, and closes it afterwards.
 func (l ledgerFlags) with(ctx context.Context, do func(db *ledger.DB) error) error {
 	db, err := l.open(ctx)
 	if err != nil {

@@ -104,7 +104,7 @@ func (m *mailPreviewCommand) Run(con console) error {
 
 type mailStatusCommand struct{ ledgerFlags }
 
-// Run prints the number of mails for the most frequent states and reasons.
+// Run prints email counts, grouped by delivery state and failure reason. It shows only the largest groups.
 func (m *mailStatusCommand) Run(ctx context.Context, con console) error {
 	return m.with(ctx, func(db *ledger.DB) error {
 		counts, err := db.MailCounts(ctx)

@@ -92,7 +92,7 @@ type orderName struct {
 	Order string `arg:"" help:"The order's number or id."`
 }
 
-// callOrder resolves the order's number or ID and sends a request to the subpath below its URL.
+// callOrder looks up the order by its number or ID, and sends an API request to a subpath of the order's URL.
 func (o *orderName) callOrder(ctx context.Context, method, below string, body map[string]string, into any) error {
 	var found foundOrders
 	if err := o.search(ctx, o.Order, "", &found); err != nil {
@@ -116,7 +116,7 @@ type orderCorrect struct {
 	Email string `arg:"" help:"The new e-mail address."`
 }
 
-// Run corrects the address.
+// Run corrects the buyer's email address.
 func (o *orderCorrect) Run(ctx context.Context, con console) error {
 	var buyer contact.Contact
 	err := o.callOrder(ctx, http.MethodPatch, "/buyer", map[string]string{"email": o.Email}, &buyer)

@@ -13,8 +13,8 @@ import (
 	"ticketrush/stockd/serve"
 )
 
-// outboxCommand manages the outbox: the calls to payment providers and the inventory that follow a commit, such as
-// refunds, voids and seat releases.
+// outboxCommand manages the transactional outbox, which holds the calls that must be made to payment providers or the
+// inventory after a commit, such as refunds, voids and seat releases.
 type outboxCommand struct {
 	List  outboxListCommand  `cmd:"" help:"List unfinished calls to payment providers and the inventory, abandoned ones first."`
 	Retry outboxRetryCommand `cmd:"" help:"Retry one outbox call now, or all abandoned calls."`
@@ -29,7 +29,7 @@ type outboxListCommand struct {
 	JSON bool `help:"Print JSON."`
 }
 
-// Run lists the unfinished calls.
+// Run lists the outbox calls that have not yet succeeded.
 func (o *outboxListCommand) Run(ctx context.Context, con console) error {
 	db, err := o.open(ctx)
 	if err != nil {
@@ -69,7 +69,7 @@ type outboxRetryCommand struct {
 	All bool   `help:"Retry all abandoned calls."`
 }
 
-// Run marks the selected calls as due. A node executes them within a second.
+// Run schedules the selected outbox calls for an immediate retry. A node executes them within a second.
 func (o *outboxRetryCommand) Run(ctx context.Context, con console) error {
 	if (o.ID == "") != o.All {
 		return failure.ByMisuse(errors.New("specify either a call ID from `stockd outbox list --dead`, or --all"))

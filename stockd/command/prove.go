@@ -21,10 +21,11 @@ type proveCommand struct {
 	Key       string   `type:"path" placeholder:"FILE" help:"The public key (.pub file) from stockd keys closer."`
 }
 
-// proofMax is the maximum size of a proof file, in bytes. A proof has only one hash per tree level.
+// proofMax is the maximum size of a Merkle proof file, in bytes. A proof has only one hash per tree level.
 const proofMax = 1 << 20
 
-// Run prints a proof, verifies a proof, or checks the published checkpoints, depending on the flags.
+// Run prints a Merkle proof for the accounts, verifies such a proof, or checks the published checkpoints, depending on
+// the flags.
 func (p *proveCommand) Run(ctx context.Context, con console) error {
 	wanted := 0
 	for _, w := range []bool{p.Transfer != 0, len(p.Between) > 0, p.Verify != "", p.Published != ""} {

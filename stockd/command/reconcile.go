@@ -56,7 +56,8 @@ func (r *reconcileCommand) Run(ctx context.Context, con console) error {
 	return nil
 }
 
-// readTickets reads and verifies the codes in --tickets. Each invalid line becomes a discrepancy in bad.
+// readTickets reads and verifies the ticket codes in the --tickets file. It returns the valid tickets, and a
+// discrepancy for each invalid line.
 func (r *reconcileCommand) readTickets() (tickets []reconcile.OutsideTicket, bad []reconcile.Break, err error) {
 	c, err := config.Read(r.Config, os.Environ())
 	if err != nil {

@@ -52,7 +52,7 @@ type recoveryRelease struct {
 	Seats []string `arg:"" optional:"" sep:"none" help:"Seats and area units as stockd recovery list prints them, or the name of an area."`
 }
 
-// Run releases all of the named seats or, if one of the names is wrong, none.
+// Run releases the named seats from quarantine. If any name is wrong, it releases nothing.
 func (r *recoveryRelease) Run(ctx context.Context, con console) error {
 	if r.All == (len(r.Seats) > 0) {
 		return failure.ByMisuse(errors.New("name either the seats to release or --all"))
@@ -78,7 +78,7 @@ func (r *recoveryRelease) Run(ctx context.Context, con console) error {
 	})
 }
 
-// release returns seats to sale. Sold seats require --sold, because their buyers hold tickets.
+// release returns quarantined seats to sale. Seats that were sold require --sold, because their buyers hold tickets.
 func (r *recoveryRelease) release(ctx context.Context, db *ledger.DB, seats []ledger.QuarantinedSeat,
 	con console) error {
 	unsold := slices.DeleteFunc(slices.Clone(seats),
@@ -132,7 +132,7 @@ type recoveryRefund struct {
 	Refs []string `arg:"" sep:"none" help:"Unmatched payments, by the references that stockd recovery list prints."`
 }
 
-// Run approves the refunds of all of the named payments or, if one of the references is wrong, of none.
+// Run approves the refunds of the named unmatched payments. If any payment reference is wrong, it approves nothing.
 func (r *recoveryRefund) Run(ctx context.Context, con console) error {
 	return r.with(ctx, func(db *ledger.DB) error {
 		if err := db.ApproveRefunds(ctx, currentUser(), r.Refs); errors.Is(err, ledger.ErrNotUnmatched) {

@@ -27,7 +27,8 @@ type recoveryAdopt struct {
 	Codes    []string `arg:"" optional:"" help:"Ticket codes."`
 }
 
-// Run adopts the payments and then the tickets, and fails if any of them was not adopted.
+// Run writes lost sales back into the ledger ("adopts" them), first from payments and then from ticket codes. It fails
+// if any of them could not be adopted.
 func (r *recoveryAdopt) Run(ctx context.Context, con console) error {
 	if len(r.Payment)+len(r.Codes) == 0 && r.Payments == "" && r.Tickets == "" {
 		return failure.ByMisuse(errors.New("name what to adopt: ticket codes, --tickets, --payment or --payments"))

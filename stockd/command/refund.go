@@ -30,7 +30,8 @@ type refundListCommand struct {
 	JSON bool `help:"Print JSON, with amounts in minor units."`
 }
 
-// Run lists the unassigned refunds with the remaining seats of their orders.
+// Run lists the refunds that were made directly at the payment provider and are not yet assigned. For each, it shows
+// the remaining seats of its order.
 func (r *refundListCommand) Run(ctx context.Context, con console) error {
 	return r.with(ctx, func(db *ledger.DB) error {
 		list, err := finance.New(db).RefundsElsewhere(ctx)
@@ -66,7 +67,8 @@ type refundAssignCommand struct {
 	Unpaid string   `placeholder:"ID" help:"The refund from stockd refund unpaid that it pays, in full or in part."`
 }
 
-// Run assigns a refund to seats, to an unpaid refund or to a reason.
+// Run records what a refund made at the payment provider was for: particular seats, an unpaid refund in the ledger, or
+// a stated reason.
 func (r *refundAssignCommand) Run(ctx context.Context, con console) error {
 	unpaid, _ := uuid.Parse(strings.TrimPrefix(r.Unpaid, "ref_")) // checked below
 	if r.Unpaid != "" && (unpaid == uuid.Nil || len(r.Seat) > 0) {

@@ -15,7 +15,8 @@ type restoredCommand struct {
 	Wait time.Duration `default:"30s" help:"With --lost: how long to wait for running nodes to report the lost sales."`
 }
 
-// Run prepares a restored ledger for nodes.
+// Run prepares a ledger that was restored from a backup, so that nodes can use it again. With --lost, it also
+// quarantines the seats of lost sales.
 func (r *restoredCommand) Run(ctx context.Context, con console) error {
 	db, err := r.open(ctx)
 	if err != nil {

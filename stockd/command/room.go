@@ -80,7 +80,7 @@ type roomAssign struct {
 	Operator  bool   `help:"Assign the room to the operator."`
 }
 
-// Run assigns the room.
+// Run assigns the waiting room to an organiser or to the operator.
 func (a *roomAssign) Run(ctx context.Context, con console) error {
 	if a.Operator == (a.Organiser != "") {
 		return failure.ByMisuse(errors.New("name the room's owner: either an organiser, or --operator"))
@@ -93,14 +93,14 @@ type roomOpen struct {
 	Organisers []string `arg:"" help:"The organisers' names."`
 }
 
-// Run opens the room to the organisers.
+// Run allows the named organisers to use the waiting room for their events.
 func (o *roomOpen) Run(ctx context.Context, con console) error {
 	return o.change(ctx, con, shop.RoomAccessChange{OpenTo: o.Organisers})
 }
 
 type roomWithdraw roomOpen
 
-// Run withdraws the organisers' access.
+// Run revokes the named organisers' access to the waiting room.
 func (w *roomWithdraw) Run(ctx context.Context, con console) error {
 	return w.change(ctx, con, shop.RoomAccessChange{WithdrawFrom: w.Organisers})
 }

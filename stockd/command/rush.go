@@ -14,7 +14,7 @@ import (
 	"ticketrush/stockd/rush"
 )
 
-// crowdFlags holds the simulation flags shared by `stockd rush` and `stockd demo --rush`.
+// crowdFlags holds the load test flags shared by `stockd rush` and `stockd demo --rush`.
 type crowdFlags struct {
 	Fans        int           `default:"8000" help:"Number of simulated buyers (${default})."`
 	Arrive      time.Duration `default:"20s" help:"Period over which they arrive, most of them early (${default})."`
@@ -60,7 +60,7 @@ type rushCommand struct {
 	SellOut    bool   `help:"Fail if any tickets remain unsold."`
 }
 
-// Run runs the simulation and fails if any of its checks does.
+// Run runs the load test. It returns an error if any of the test's checks fails.
 func (r *rushCommand) Run(ctx context.Context, con console) error {
 	c, err := r.config()
 	if err != nil {
@@ -82,8 +82,8 @@ func (r *rushCommand) Run(ctx context.Context, con console) error {
 	return nil
 }
 
-// runRush runs a simulation with a live display and prints its summary. If report is not empty, it also writes an HTML
-// report to that file.
+// runRush runs a load test with a live progress display and prints its summary. If the report path is not empty, it
+// also writes an HTML report to that file.
 func runRush(ctx context.Context, con console, c rush.Config, report string) (*rush.Summary, error) {
 	out, terminal, width := con.terminal()
 	show, finish := rush.NewDisplay(out, terminal, width)

@@ -12,8 +12,8 @@ import (
 	"ticketrush/stockd/command/failure"
 )
 
-// timeFlag is a time on the command line. A local time, such as "2027-07-24 20:00", has no Time until resolveTimes has
-// applied the event's time zone.
+// timeFlag is a flag value that holds a time. For a local time such as "2027-07-24 20:00", the Time field stays zero
+// until resolveTimes has applied the event's time zone.
 type timeFlag struct {
 	time.Time
 	local string
@@ -29,7 +29,8 @@ func (i *timeFlag) UnmarshalText(text []byte) (err error) {
 	return err
 }
 
-// resolveTimes interprets the local times among flags in zone. The map's keys are the flag names, for error messages.
+// resolveTimes converts each flag that holds a local time to a timestamp in the named time zone. The map's keys are the
+// flag names, for error messages.
 func resolveTimes(zone string, flags map[string]*timeFlag) (err error) {
 	for _, name := range slices.Sorted(maps.Keys(flags)) {
 		if at := flags[name]; at.local != "" {
@@ -41,7 +42,8 @@ func resolveTimes(zone string, flags map[string]*timeFlag) (err error) {
 	return nil
 }
 
-// resolveTimesAt is resolveTimes in the time zone of an event. It fetches the event only if a flag needs it.
+// resolveTimesAt is like resolveTimes, but uses the event's time zone. It fetches the event only if a flag holds a
+// local time.
 func resolveTimesAt(ctx context.Context, api *shop.Client, event string, flags map[string]*timeFlag) error {
 	if !slices.ContainsFunc(slices.Collect(maps.Values(flags)), func(at *timeFlag) bool { return at.local != "" }) {
 		return nil

@@ -15,7 +15,7 @@ type verifyCommand struct {
 	Tid     []string `sep:"none" placeholder:"HEX" help:"Print the rank and ordinal of this visitor ID (32 hexadecimal digits). May be repeated."`
 }
 
-// Run verifies the draw and fails if any check does.
+// Run verifies a waiting room's draw, the lottery that orders its queue. It returns an error if any check fails.
 func (v *verifyCommand) Run(ctx context.Context, con console) error {
 	return (*verifydraw.Request)(v).Run(ctx, con.out)
 }

@@ -56,8 +56,8 @@ type Mail struct {
 // MailRate returns MailPerSecond, or its default if it is unset.
 func (m Mail) MailRate() float64 { return cmp.Or(m.MailPerSecond, 10) }
 
-// checkMail validates the mail settings and returns a sender without password, CA or templates, since it reads no
-// files. It returns nil if mail is disabled.
+// checkMail validates the mail settings and returns a sender, or nil if mail is disabled. It reads no files, so the
+// sender lacks its password, CA certificates and templates.
 func (m Mail) checkMail(environ []string, reject func(setting, format string, args ...any)) *mail.Sender {
 	if m.MailServer == "" {
 		if m != (Mail{}) {

@@ -141,7 +141,8 @@ func (c Config) secretsOf(environ []string, tokens *pass.Keyring) *secretSource 
 	return s
 }
 
-// secretVariable returns the environment variable that can replace a secret's file, given the file's setting.
+// secretVariable returns the name of the environment variable that can hold a secret instead of the file that the given
+// setting names.
 func secretVariable(setting string) string { return EnvName(strings.TrimSuffix(setting, "_file")) }
 
 // Has reports whether the secret is configured, as a file or an environment variable.
@@ -155,7 +156,7 @@ func (s *secretSource) Read(setting string) (string, error) {
 	return string(text), err
 }
 
-// Derive returns a 32-byte key for use, derived from the secrets file, or nil if there is no secrets file.
+// Derive derives a 32-byte key for the given purpose from the secrets file. It returns nil if there is no secrets file.
 func (s *secretSource) Derive(use string) []byte {
 	if s.tokens == nil {
 		return nil

@@ -19,8 +19,8 @@ import (
 // envPrefix is the prefix of every setting's environment variable.
 const envPrefix = "STOCKD_"
 
-// otherEnv lists the variables with envPrefix that are not settings: secrets, and variables of other commands and of
-// the Caddyfile.
+// otherEnv lists the environment variables that start with envPrefix but are not settings. They hold secrets, or belong
+// to other commands or to the Caddyfile.
 var otherEnv = []string{
 	"STOCKD_ROOM_KEYS", "STOCKD_SECRETS", "STOCKD_INTERNAL_KEY", "STOCKD_GOSSIP_KEY", "STOCKD_ACCOUNT_KEYS",
 	"STOCKD_CONFIG", "STOCKD_API_KEY", "STOCKD_URL", "STOCKD_NODES", mailPassword,

@@ -87,8 +87,8 @@ func (b *Book) Correct(ctx context.Context, order uuid.UUID, email string) error
 	})
 }
 
-// OrdersOf returns up to limit of the newest orders of an e-mail address for an event. It includes orders in any state
-// and orders without a stored contact.
+// OrdersOf returns the newest orders, at most limit, that were placed with an e-mail address for an event. It includes
+// orders in any state and orders without a stored contact.
 func (b *Book) OrdersOf(ctx context.Context, email string, event stock.EventID, limit int32) ([]uuid.UUID, error) {
 	return b.ByAddress(ctx, email, []int32{int32(event)}, limit)
 }
@@ -105,14 +105,15 @@ func (b *Book) pseudonyms(email, name string) (all []string) {
 	return all
 }
 
-// ByName returns the orders whose buyer's name contains all words of name. It runs several queries and applies limit to
-// each, so the result may be longer than limit and contain duplicates.
+// ByName returns the orders whose buyer's name contains every word of the given name. It runs several queries and
+// applies the limit to each, so the result may exceed the limit and contain duplicates.
 func (b *Book) ByName(ctx context.Context, name string, events []int32, limit int32) ([]uuid.UUID, error) {
 	words := nameWords(name)
 	if len(words) == 0 {
 		return nil, nil
 	}
-	// An order without an address has the pseudonym of its exact name, even if it has no contact.
+	// An order without an e-mail address is stored under the pseudonym of the buyer's exact name, so it can be found even
+	// if it has no stored contact.
 	orders, err := b.ledger.SearchBuyer(ctx, b.pseudonyms("", name), events, limit)
 	if err != nil {
 		return nil, err

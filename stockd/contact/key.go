@@ -22,7 +22,8 @@ import (
 // deterministic, and reveal nothing without the key.
 type Key []byte
 
-// Buyer returns the pseudonym of email, or of name if email is empty. It returns "" if both are empty.
+// Buyer returns a buyer's pseudonym, a keyed hash of the e-mail address or, if that is empty, of the name. It returns
+// "" if both are empty.
 func (k Key) Buyer(email, name string) string {
 	identity := strings.ToLower(strings.TrimSpace(email))
 	if identity == "" {
@@ -31,8 +32,8 @@ func (k Key) Buyer(email, name string) string {
 	return k.pseudonym("b_", "", identity)
 }
 
-// Buyers returns the pseudonyms to search for, one for each encoding of an internationalised domain. Browsers send
-// ada@bücher.example as ada@xn--bcher-kva.example.
+// Buyers returns the pseudonyms under which a buyer may be stored. An internationalised domain yields one for its
+// Unicode form and one for its Punycode form, because browsers send ada@bücher.example as ada@xn--bcher-kva.example.
 func (k Key) Buyers(email, name string) []string {
 	all := []string{k.Buyer(email, name)}
 	if at := strings.LastIndexByte(email, '@') + 1; at > 0 {

@@ -70,7 +70,7 @@ func nameWords(name string) []string {
 	return words[max(0, len(words)-wordsMax):]
 }
 
-// indexTerms returns the search terms of a name: its words, and each run of trailing words joined together, so that
+// indexTerms returns the search terms of a name: each word, and each sequence of final words concatenated, so that
 // "obrien" matches O'Brien.
 func indexTerms(name string) []string {
 	words := nameWords(name)

@@ -33,7 +33,8 @@ type childSpec struct {
 	env  []string // the whole environment; nothing is inherited
 }
 
-// start starts a child process. It writes the child's log, and its PID for the sweeper, to the directory.
+// start starts a child process. It stores the child's log in the work directory, and also its PID, which the sweeper
+// needs for cleanup.
 func (f workDir) start(s childSpec) (*child, error) {
 	log, err := os.OpenFile(f.path("log", s.name+".log"), os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o600)
 	if err != nil {
@@ -76,7 +77,8 @@ func (c *child) exitError() error {
 	return fmt.Errorf("%s exited unexpectedly (%s); last output:\n%s", c.name, how, tail(c.logPath, tailLines))
 }
 
-// stop sends SIGTERM and waits for the child to exit. After grace it kills the child and returns an error.
+// stop sends SIGTERM and waits for the child to exit. If the grace period elapses first, it kills the child and returns
+// an error.
 func (c *child) stop(grace time.Duration) error {
 	c.stopped.Store(true)
 	if err := c.process.Signal(syscall.SIGTERM); err != nil && !errors.Is(err, os.ErrProcessDone) {

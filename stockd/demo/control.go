@@ -97,7 +97,7 @@ func (d *Demo) Processes() []int {
 	return pids
 }
 
-// Client returns the configuration for a client of the nodes' internal API, like the edge's.
+// Client returns the configuration for a client that calls the nodes' internal API, as the edge does.
 func (d *Demo) Client() (client.Config, error) {
 	key, err := os.ReadFile(d.dir.path("keys", "internal.key"))
 	return client.Config{Seeds: d.nodeAddrs(d.ports.Internal), InternalKey: strings.TrimSpace(string(key))}, err

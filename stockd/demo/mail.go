@@ -31,7 +31,7 @@ func (d *Demo) startMailbox(ctx context.Context) error {
 	}
 	var box mailbox.Box
 	smtp, web := box.Server(), &http.Server{Handler: box.Handler(), ReadHeaderTimeout: 10 * time.Second}
-	d.watching.Go(func() { _ = smtp.Serve(mails) }) // close stops both servers
+	d.watching.Go(func() { _ = smtp.Serve(mails) }) // mailServer.close stops both servers
 	d.watching.Go(func() { _ = web.Serve(pages) })
 	d.mail = mailServer{
 		url: "http://" + pages.Addr().String() + "/",

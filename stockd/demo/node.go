@@ -17,7 +17,7 @@ import (
 	"ticketrush/pass"
 )
 
-// migrate creates the ledger's schema, the seller that receipts name, and the operator's API key.
+// migrate creates the ledger's schema, and stores the seller details for receipts and the operator's API key.
 func (d *Demo) migrate(ctx context.Context) error {
 	var err error
 	if d.options.Migrate != nil {
@@ -78,7 +78,8 @@ func (d *Demo) startNode(i int) (*child, error) {
 		"postgres":       quote(d.options.NodeDSN(i, d.DSN())),
 		"room_keys_file": key("room.keys"), "secrets_file": key("secrets.keys"), "internal_key_file": key("internal.key"),
 		"gossip_key_file": key("gossip.key"),
-		// Enable sandbox payments, and raise the rate limits because all fans of a rush share one IP address.
+		// Enable sandbox payments, and raise the rate limits because all simulated buyers of a load test share one IP
+		// address.
 		"lanes":   "1", // fewer, larger batches, because everything shares one machine
 		"sandbox": "true", "reads_per_second": "1000.0", "writes_per_second": "1000.0", "payment_deadline": quote("5m"),
 	}

@@ -26,8 +26,8 @@ type Options struct {
 	Ports Ports
 	// Nodes is the number of nodes. Default: 3.
 	Nodes int
-	// Rate is the room's admission rate per second, and MaxActive its number of slots. The defaults, 60 and 600, suit two
-	// cores that also run a rush.
+	// Rate is the room's admission rate per second, and MaxActive is its number of slots. The defaults, 60 and 600, suit a
+	// two-core machine that also runs the load test.
 	Rate, MaxActive int
 	// Pass overrides the pass TTL of the Caddyfile, in a copy of that file. Zero keeps the Caddyfile's value.
 	Pass time.Duration
@@ -65,7 +65,7 @@ type SetupTarget struct {
 	API, APIKey, Event, Room string
 }
 
-// Ready lists a running demo's addresses and API key. Print writes it as JSON on the last line.
+// Ready lists a running demo's addresses and API key. Demo.Print writes it as JSON on the last line of its output.
 type Ready struct {
 	Ready      bool     `json:"ready"`
 	Site       string   `json:"site"`

@@ -29,7 +29,8 @@ func DefaultPorts(nodes int) Ports {
 // portTries is the number of consecutive ports that pick tries.
 const portTries = 500
 
-// pick returns p with each unavailable port replaced by the next one for which free returns true.
+// pick returns p with each unavailable port replaced by the next available one. The free callback reports whether a
+// port is available.
 func (p Ports) pick(free func(port int) bool) (Ports, error) {
 	assigned := map[int]bool{}
 	var failed error

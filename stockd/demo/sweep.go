@@ -95,8 +95,8 @@ func (f workDir) signal(sig syscall.Signal) (alive int) {
 	return alive
 }
 
-// owns reports whether pid still belongs to the demo, since PIDs are reused. Every child has the directory's path in
-// its command line.
+// owns reports whether pid still belongs to one of the demo's processes; PIDs can be reused. It checks the process's
+// command line, which contains the work directory's path for every child.
 func (f workDir) owns(pid int) bool {
 	line, err := os.ReadFile(fmt.Sprintf("/proc/%d/cmdline", pid))
 	if errors.Is(err, os.ErrNotExist) {

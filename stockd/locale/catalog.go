@@ -46,7 +46,8 @@ func (t Text) MarshalJSON() ([]byte, error) {
 	return json.Marshal(map[string]string(t))
 }
 
-// MustLoad returns a new catalog loaded by Add, and panics on error. It is meant for embedded files.
+// MustLoad returns a new catalog with the translations in the given files (see Catalog.Add). It panics on error, and is
+// meant for embedded files.
 func MustLoad(files fs.FS, patterns ...string) Catalog {
 	c := Catalog{}
 	if err := c.Add(files, patterns...); err != nil {

@@ -28,7 +28,7 @@ func (c Catalog) Check() error {
 	return errors.Join(errs...)
 }
 
-// problem describes why t is not a valid translation of english, or returns "" if it is valid.
+// problem describes why t is not a valid translation of the English text, or returns "" if it is valid.
 func (t Text) problem(l Language, english Text) string {
 	switch {
 	case english == nil:

@@ -6,8 +6,9 @@ import (
 	"time"
 )
 
-// calendar holds a language's date formats. date and clock are time.Format layouts, with placeholders for the parts
-// that package time cannot localise. days and months are space-separated names; days starts with Sunday.
+// calendar holds a language's date formats. The date and clock fields are time.Format layouts, with placeholders for
+// the parts that package time cannot localise. The days and months fields hold space-separated names; the week starts
+// with Sunday.
 type calendar struct{ date, clock, full, days, months string }
 
 var calendars = map[Language]calendar{
@@ -63,7 +64,7 @@ func (l Language) DateTime(t time.Time) string {
 	return parts.Replace(c.full) + " " + zoneName(t)
 }
 
-// When formats the time of an event in the time zone of begin. It adds the end if the event lasts more than a day.
+// When formats an event's start time in its own time zone. It appends the end if the event lasts more than a day.
 func (l Language) When(begin, end time.Time) string {
 	if end.Sub(begin) <= 24*time.Hour {
 		return l.DateTime(begin)

@@ -61,7 +61,7 @@ func (l Language) Dir() string {
 	return "ltr"
 }
 
-// OrEnglish returns l if it is in All, or else English.
+// OrEnglish returns l if it is a supported language, and English otherwise.
 func (l Language) OrEnglish() Language {
 	if slices.Contains(All, l) {
 		return l

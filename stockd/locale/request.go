@@ -5,7 +5,8 @@ import "net/http"
 // Cookie is the name of the cookie that stores a visitor's chosen language.
 const Cookie = "lang"
 
-// Of returns the language for a request. It tries the lang query parameter, then Cookie, then Accept-Language.
+// Of returns the language for a request. It tries the lang query parameter, then the language cookie, then the
+// Accept-Language header.
 func Of(r *http.Request) Language {
 	saved := ""
 	if cookie, err := r.Cookie(Cookie); err == nil {

@@ -7,18 +7,18 @@ import (
 	"ticketrush/stockd/ticket/paper"
 )
 
-// Kinds of letters.
+// Kinds of email that are sent to buyers.
 const (
 	Tickets   = "tickets"
 	Postponed = "postponed"
 	Cancelled = "cancelled"
 )
 
-// Kinds lists all kinds of letters.
+// Kinds lists all kinds of email.
 var Kinds = []string{Tickets, Postponed, Cancelled}
 
-// Letter is the data from which a mail is rendered. Its strings are already localised. Organisers' templates refer to
-// its fields by name.
+// Letter is the template data from which an email is rendered. Its strings are already localised. Organisers' templates
+// refer to its fields by name.
 type Letter struct {
 	Kind     string
 	Language locale.Language
@@ -47,7 +47,7 @@ type File struct {
 	Body       []byte
 }
 
-// Sample returns a letter for a fictitious order, without attachments.
+// Sample returns the email data for a fictitious order, without attachments.
 func Sample(kind string, l locale.Language) *Letter {
 	starts := time.Date(2030, time.June, 21, 20, 0, 0, 0, time.UTC)
 	seat := func(number string) string { return paper.Place{Section: "A", Row: "12", Number: number}.Line(l) }
@@ -60,7 +60,7 @@ func Sample(kind string, l locale.Language) *Letter {
 	}
 }
 
-// view is the data passed to a template: a letter and the translated sentences that apply to it.
+// view is the data passed to an email template: a Letter and the translated sentences that apply to it.
 type view struct {
 	*Letter
 	Sender, Shop, Link              string
@@ -68,7 +68,7 @@ type view struct {
 	Notes, Hints                    []string // important notices, and the small print
 }
 
-// translate returns the text of a key in a letter's language.
+// translate returns the text for a translation key in the email's language.
 type translate func(key string, pairs ...any) string
 
 func (v *view) addNote(applies bool, text string) {

@@ -13,9 +13,10 @@ import (
 const (
 	measureEvery = 15 * time.Second
 	lateAfter    = time.Hour
-	// outagesMax is the number of consecutive attempts with an unavailable server that raises the alarm.
+	// outagesMax is the number of consecutive failures to reach the SMTP server after which the alarm is raised.
 	outagesMax = 3
-	// rejectionsMax is the number of consecutive rejections that mistyped addresses no longer explain.
+	// rejectionsMax is the number of consecutive rejected emails at which a server problem is assumed, rather than
+	// mistyped addresses.
 	rejectionsMax = 10
 )
 

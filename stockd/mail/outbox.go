@@ -29,20 +29,21 @@ const (
 const (
 	defaultConnections = 4 // the default of Server.Connections
 	lease              = 2 * sendTimeout
-	// maxAge is how long a mail is retried. It is also how long the ledger keeps queueing mails after the last sending
-	// node has stopped.
+	// maxAge is how long the delivery of an email is retried. The ledger also stops queueing new emails once no sending
+	// node has run for this long.
 	maxAge        = 4 * 24 * time.Hour
 	noticeBatch   = 500         // orders per second for which event notices are queued
 	idleDelay     = time.Second // poll interval, and minimum delay between mails while the node is selling
 	dropDelay     = 2 * time.Millisecond
 	shutdownGrace = 3 * time.Second
 	pauseMax      = 30 * time.Second // delay between attempts while the queue is paused
-	// rushDelay, divided by GOMAXPROCS, is the delay between mails during a sales peak. Rendering a PDF costs more CPU
-	// than processing its order.
+	// rushDelay, divided by GOMAXPROCS, is the delay between emails during a sales peak. Sending is throttled because
+	// rendering an order's PDF costs more CPU than processing the order.
 	rushDelay = 20 * time.Second
 )
 
-// Source builds the letter for a mail from the order's current state. It returns nil if there is nothing to send.
+// Source builds the template data for a queued email from the order's current state. It returns nil if there is nothing
+// to send.
 type Source func(ctx context.Context, m *ledger.Mail) (*Letter, error)
 
 // Config configures an Outbox.
@@ -96,7 +97,7 @@ func (o *Outbox) Run(ctx context.Context) {
 	workers.Wait()
 }
 
-// warn logs a ledger error. It omits unavailability, which the node already reports.
+// warn logs a ledger error, unless the ledger is merely unavailable, which the node already reports.
 func (o *Outbox) warn(ctx context.Context, err error) {
 	if err != nil && ctx.Err() == nil && !errors.Is(err, ledger.ErrUnavailable) && !errors.Is(err, ledger.ErrNotFound) {
 		o.config.Log.Warn("mail outbox: ledger operation failed", "error", err)
@@ -145,7 +146,7 @@ func (o *Outbox) dispatch(ctx context.Context) {
 
 // nextDelay returns how long to wait after m before leasing the next mail.
 func (o *Outbox) nextDelay(m *ledger.Mail) time.Duration {
-	if m.Outdated { // it is dropped unsent, and the notice that replaces it is queued behind it
+	if m.Outdated { // m is not sent, so do not delay the newer notice that is queued behind it
 		return dropDelay
 	}
 	wait := time.Duration(float64(time.Second) / o.config.PerSecond)
@@ -205,8 +206,8 @@ func (o *Outbox) deliver(ctx context.Context, c *connection, m *ledger.Mail) ver
 	return verdictOf(c.send(ctx, message))
 }
 
-// buildLetter calls the Source and converts a panic to an error. PDFs contain buyer input, and a mail that crashed one
-// node would be leased by the next and crash it too.
+// buildLetter calls the Source to build an email's data, and converts a panic to an error. PDFs contain buyer input, so
+// without this, one bad email would crash every node that leased it.
 func (o *Outbox) buildLetter(ctx context.Context, m *ledger.Mail) (_ *Letter, err error) {
 	o.writing.Lock()
 	defer o.writing.Unlock()
@@ -221,7 +222,7 @@ func (o *Outbox) buildLetter(ctx context.Context, m *ledger.Mail) (_ *Letter, er
 // backoff returns the delay after a failed attempt. It starts at 15 seconds and doubles up to 30 minutes.
 func backoff(tries int32) time.Duration { return min(15*time.Second<<min(tries-1, 7), 30*time.Minute) }
 
-// settle records a verdict, and updates the counters that pause the queue.
+// settle records the outcome of a delivery attempt, and updates the failure counters that pause the queue.
 func (o *Outbox) settle(ctx context.Context, m *ledger.Mail, v verdict) {
 	if v.outage {
 		o.outages.Add(1)
@@ -237,7 +238,8 @@ func (o *Outbox) settle(ctx context.Context, m *ledger.Mail, v verdict) {
 	o.store(ctx, m, v)
 }
 
-// store writes a verdict. It waits for an unavailable ledger, because a lost "sent" causes a duplicate mail.
+// store writes the outcome of a delivery attempt to the ledger. It waits while the ledger is unavailable, because an
+// email whose "sent" state is lost would be sent again.
 func (o *Outbox) store(ctx context.Context, m *ledger.Mail, v verdict) {
 	o.tries.WithLabelValues(m.Kind, v.state).Inc()
 	if v.reason != "" {

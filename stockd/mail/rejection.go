@@ -20,13 +20,16 @@ import (
 var (
 	// enhancedCode matches an RFC 3463 status code. go-mail parses it only if the server announces the extension.
 	enhancedCode = regexp.MustCompile(`\b[45]\d\d[ -]"?([45]\.\d{1,3}\.\d{1,3})\b`)
-	// accountProblem matches the text of a response that concerns the sender although its codes are unspecific.
+	// accountProblem matches SMTP response texts that indicate a problem with the sending account. It is used when the
+	// status codes are too generic to tell.
 	accountProblem = regexp.MustCompile(`(?i)\b(sender|sending|relay|relaying|daily|authenticat\w+)\b`)
-	// namesSender matches the text of a response that uses a recipient's status code for the sender's address.
+	// namesSender matches SMTP response texts that blame the sender's address, although their status code refers to the
+	// recipient.
 	namesSender = regexp.MustCompile(`(?i)\bsender\b`)
 )
 
-// verdictOf classifies the result of send. It keeps only the codes of a rejection, because servers quote addresses.
+// verdictOf classifies the result of connection.send. Of an SMTP rejection it keeps only the status codes, because the
+// text may contain e-mail addresses.
 func verdictOf(err error) verdict {
 	if err == nil {
 		return verdict{state: Sent}
@@ -77,7 +80,7 @@ func (r response) aboutSize() bool {
 }
 
 // aboutAddress reports whether the status code, permanent or temporary, clearly blames the recipient's address or
-// mailbox. Buyers can cause any number of these responses.
+// mailbox. Buyers can cause any number of these responses by entering bad addresses.
 func (r response) aboutAddress() bool {
 	_, detail, _ := strings.Cut(r.status, ".")
 	if r.code == 421 || namesSender.MatchString(r.text) {
@@ -88,7 +91,7 @@ func (r response) aboutAddress() bool {
 		r.toRecipient && (detail == "2.1" || detail == "2.2") && !accountProblem.MatchString(r.text)
 }
 
-// aboutRecipient reports whether an unspecific permanent response probably concerns the recipient.
+// aboutRecipient reports whether a permanent SMTP failure with a generic status code probably concerns the recipient.
 func (r response) aboutRecipient() bool {
 	if r.code < 500 || !r.toRecipient || accountProblem.MatchString(r.text) {
 		return false
@@ -97,15 +100,17 @@ func (r response) aboutRecipient() bool {
 		r.hasStatus("", "5.0.0") && slices.Contains([]int{501, 550, 551, 553}, r.code)
 }
 
-// aboutAccount reports whether other mails would probably get the same response: 5.4.5 is Gmail's daily limit, 454 is
-// throttling, and Amazon SES uses a bare 554 for an unverified sender, its sandbox and missing permissions.
+// aboutAccount reports whether the response concerns the sending account, so that other emails would probably fail too.
+// Status 5.4.5 is Gmail's daily limit, and 454 is throttling. Amazon SES uses a bare 554 for an unverified sender, for
+// its sandbox mode and for missing permissions.
 func (r response) aboutAccount() bool {
 	return r.code == 421 || r.code == 454 || r.code == 535 || r.hasStatus("5.4.5", "5.1.7", "5.1.8") ||
 		r.code == 554 && r.hasStatus("", "5.0.0") ||
 		r.code >= 500 && (!r.toRecipient || accountProblem.MatchString(r.text))
 }
 
-// streak tracks the rejections since the server last accepted a mail, except those that clearly blame an address.
+// streak tracks the consecutive SMTP rejections since the server last accepted an email. It does not count those that
+// clearly blame the recipient's address.
 type streak struct {
 	length   atomic.Int32
 	mu       sync.Mutex  // held until a rejection is stored, so that a mail is not requeued before it has failed
@@ -121,9 +126,12 @@ func (o *Outbox) endStreak() {
 	o.rejections.Store(0)
 }
 
-// settleRejection records a rejection. After rejectionsMax in a row, a server problem is more likely than bad
-// addresses, so the mails of the streak stay queued and those that already failed are requeued. Such a mail fails if it
-// is rejected again after the server has accepted another mail. Invalid addresses count only towards the alarm.
+// settleRejection records that the SMTP server rejected an email.
+//
+// After rejectionsMax consecutive rejections, a server problem is more likely than bad addresses. Rejected emails then
+// stay queued, and those that failed earlier in the streak are requeued. A requeued email fails permanently if it is
+// rejected again after the server has accepted another one. Rejections of invalid addresses count towards the alarm,
+// but not towards the streak.
 func (o *Outbox) settleRejection(ctx context.Context, m *ledger.Mail, v verdict) {
 	s := &o.streak
 	s.mu.Lock()

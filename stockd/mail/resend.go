@@ -14,10 +14,10 @@ import (
 )
 
 // Requester is the kind of caller that requests a resend of an order's tickets. Each kind has its own rate limits, so
-// anonymous requests cannot exhaust the buyer's.
+// anonymous requests cannot use up the buyer's quota.
 type Requester struct {
 	name       string
-	orderMax   int32 // maximum mails per order in the period within
+	orderMax   int32 // maximum mails per order in the time window below
 	within     time.Duration
 	mailboxMax int32 // maximum mails per address and day
 }
@@ -32,7 +32,8 @@ var (
 // Answer is the result of a resend request.
 type Answer int32
 
-// Results of ledger.mail_again. A positive Answer means that the request was rate limited; see Wait.
+// Results of a resend request, as returned by the SQL function ledger.mail_again. A positive value means that the
+// request was rate limited; see Answer.Wait.
 const (
 	Accepted Answer = -iota
 	Repeated
@@ -43,14 +44,14 @@ const (
 // Wait returns the time until a rate-limited request may be retried, or 0 if it was not rate limited.
 func (a Answer) Wait() time.Duration { return time.Duration(max(a, 0)) * time.Second }
 
-// Again queues a resend of an order's tickets ahead of other mails. It is idempotent for a request ID.
+// Again queues a resend of an order's tickets ahead of other emails. The request ID is an idempotency key.
 func (o *Outbox) Again(ctx context.Context, request, order uuid.UUID, by Requester) (Answer, error) {
 	code, err := o.ledger.MailAgain(ctx, ledger.MailRequest{ID: mailID(request, order), OrderID: order,
 		Asker: by.name, OrderMax: by.orderMax, WithinSeconds: by.within.Seconds(), MailboxMax: by.mailboxMax})
 	return Answer(code), err
 }
 
-// Queued reports whether Again has accepted this request before.
+// Queued reports whether a resend with this request ID has already been accepted by [Outbox.Again].
 func (o *Outbox) Queued(ctx context.Context, request, order uuid.UUID) (bool, error) {
 	return o.ledger.MailKnown(ctx, mailID(request, order))
 }
@@ -58,7 +59,7 @@ func (o *Outbox) Queued(ctx context.Context, request, order uuid.UUID) (bool, er
 func mailID(request, order uuid.UUID) uuid.UUID { return uuid.NewSHA1(order, request[:]) }
 
 const (
-	lostMax    = 1024 // capacity of the queue of Lost requests
+	lostMax    = 1024 // capacity of the queue of lost-ticket requests (Outbox.Lost)
 	lostEvery  = 20 * time.Millisecond
 	lostOrders = 50 // how many of an address's newest orders are checked, paid or not
 )
@@ -69,9 +70,9 @@ type lostTickets struct {
 	email   string
 }
 
-// Lost requests a resend of all tickets that an address has for an event. The lookup is asynchronous, so that the
-// response time does not reveal whether there are any; a crash loses the request. Lost returns false if the queue is
-// full.
+// Lost handles a "lost tickets" request by resending all tickets that an e-mail address has for an event. It returns
+// false if the request queue is full. The lookup is asynchronous, so that the response time does not reveal whether the
+// address has tickets; a crash loses the request.
 func (o *Outbox) Lost(request uuid.UUID, event stock.EventID, email string) bool {
 	select {
 	case o.lost <- lostTickets{request, event, email}:
@@ -81,7 +82,7 @@ func (o *Outbox) Lost(request uuid.UUID, event stock.EventID, email string) bool
 	}
 }
 
-// findLost waits for the next Lost request and queues its mails.
+// findLost waits for the next lost-ticket request, looks up the address's orders and queues their emails.
 func (o *Outbox) findLost(ctx context.Context) error {
 	select {
 	case <-ctx.Done():

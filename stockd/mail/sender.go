@@ -43,7 +43,7 @@ func ParseAddress(text string) (*mail.Address, error) {
 	return a, nil
 }
 
-// message renders a letter as a MIME message. The Message-ID is derived from id, although a server may replace it.
+// message renders an email as a MIME message. The Message-ID is derived from id, although a server may replace it.
 func (s *Sender) message(id uuid.UUID, l *Letter) (*gomail.Msg, error) {
 	to, err := ParseAddress(l.To)
 	if err != nil {
@@ -82,8 +82,8 @@ func escapeEncodedWords(text string) string {
 	return strings.Join(words, " ")
 }
 
-// Send sends a letter immediately, bypassing the outbox. Its error includes the server's response, which may contain
-// the address.
+// Send sends an email immediately, bypassing the outbox. Its error includes the server's response, which may contain
+// the recipient's address.
 func (s *Sender) Send(ctx context.Context, l *Letter) error {
 	ctx, cancel := context.WithTimeout(ctx, sendTimeout)
 	defer cancel()

@@ -27,16 +27,16 @@ const (
 	textFile = "mail.txt"
 )
 
-// Templates renders letters as a subject, a text body and an HTML body. It is safe for concurrent use.
+// Templates renders emails as a subject, a text body and an HTML body. It is safe for concurrent use.
 type Templates struct {
 	texts   locale.Catalog
 	layouts map[string]string // by file name
 }
 
-// Content is a rendered letter.
+// Content is a rendered email.
 type Content struct{ Subject, Text, HTML string }
 
-// Render renders a letter. sender is the sender's display name, and shop is the base URL of links.
+// Render renders an email from l. The sender parameter is the sender's display name, and shop is the base URL of links.
 func (t *Templates) Render(l *Letter, sender, shop string) (c Content, err error) {
 	v := t.view(*l, sender, shop)
 	c.Subject = v.Subject
@@ -62,7 +62,8 @@ func (t *Templates) translator(l *Letter) translate {
 	}
 }
 
-// execute renders a layout. It parses the layout on every call, because the template function t is bound to the letter.
+// execute renders a layout template. It parses the layout on every call, because the translation function "t" is bound
+// to the email's data.
 func (t *Templates) execute(name string, v *view) (_ string, err error) {
 	funcs := text.FuncMap{"t": func(key string, pairs ...any) (string, error) {
 		if t.texts[locale.English][key] == nil {
@@ -90,8 +91,8 @@ const organisersMax = 200
 // quotedText matches string literals, which a layout may compare with .Organiser.
 var quotedText = regexp.MustCompile(`"([^"\n]*)"|` + "`([^`\n]*)`")
 
-// validateLayout renders a layout with a minimal and a complete letter of each kind and language. It also renders it in
-// English for each organiser that the layout may refer to.
+// validateLayout test-renders a layout template with minimal and with complete data, for each kind of email and each
+// language. It also renders the layout in English for each organiser that the layout may refer to.
 func (t *Templates) validateLayout(name string) error {
 	var organisers []string
 	for _, action := range regexp.MustCompile(`(?s){{.*?}}`).FindAllString(t.layouts[name], -1) {

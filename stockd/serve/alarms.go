@@ -10,8 +10,8 @@ import (
 	"ticketrush/stockd/web/admin"
 )
 
-// addHalt adds a sales halt, if there is one, and its alarm to out. Only the operator sees the detailed reason and
-// remedy.
+// addHalt adds the sales halt, if there is one, and an alarm for it to the admin status. Only the operator sees the
+// detailed reason and remedy.
 func addHalt(out *admin.Status, halt *ledger.Halt, operator bool) {
 	if halt == nil {
 		return
@@ -41,7 +41,8 @@ func (s *status) addWarnings(ctx context.Context, out *admin.Status) {
 	}
 }
 
-// resetShownFor is how long the status shows the alarm that a node reloaded its inventory, which needs no action.
+// resetShownFor is how long the admin status shows an alarm after a node has reloaded its inventory. That alarm needs
+// no action.
 const resetShownFor = time.Hour
 
 // nodeAlarm converts a node's alarm for the admin page. Failover alarms are only warnings and name no partition.

@@ -9,7 +9,8 @@ import (
 	"ticketrush/stockd/web/admin"
 )
 
-// The history keeps one sample per sampleEvery for the last historyFine, and one per minute back to historyKept.
+// Resolution and retention of the history. Samples are taken every sampleEvery. Those older than historyFine are
+// downsampled to one per minute, and those older than historyKept are dropped.
 const (
 	sampleEvery = 5 * time.Second
 	historyFine = 5 * time.Minute

@@ -21,7 +21,8 @@ const (
 	buyersPurpose  = "stockd/buyers"
 )
 
-// TicketKeys derives the ticket signing keys. good[0] signs new tickets; withdrawn holds the keys marked as leaked.
+// TicketKeys derives the ticket signing keys. It returns the valid keys, of which the first signs new tickets, and the
+// keys that were withdrawn because they leaked.
 func TicketKeys(secrets *pass.Keyring) (good, withdrawn []ed25519.PrivateKey) {
 	keys := func(seeds [][]byte) (keys []ed25519.PrivateKey) {
 		for _, seed := range seeds {
@@ -33,8 +34,8 @@ func TicketKeys(secrets *pass.Keyring) (good, withdrawn []ed25519.PrivateKey) {
 		keys(secrets.DeriveWithdrawn(ticketsPurpose, ed25519.SeedSize))
 }
 
-// limitsKeys derives a purchase-limit key from each key in the secrets file, including withdrawn ones. marks holds the
-// fingerprints by which the ledger identifies them.
+// limitsKeys derives a purchase-limit key from each key in the secrets file, including withdrawn ones. The second
+// result holds the fingerprints by which the ledger identifies the derived keys.
 func limitsKeys(secrets *pass.Keyring) (keys, marks [][]byte) {
 	const use = "stockd/pseudonyms"
 	keys = slices.Concat(secrets.DeriveAll(use, sha256.Size), secrets.DeriveWithdrawn(use, sha256.Size))
@@ -60,8 +61,8 @@ func CheckSecrets(ctx context.Context, l *ledger.DB, s config.Secrets) error {
 	return nil
 }
 
-// limitsKey returns the key that pseudonymises accounts and documents for purchase limits. The key survives rotation
-// for as long as it remains in the secrets file.
+// limitsKey returns the key that pseudonymises accounts and identity documents for purchase limits. After a key
+// rotation, the same key stays in use for as long as it remains in the secrets file.
 func limitsKey(ctx context.Context, l *ledger.DB, secrets *pass.Keyring, log *slog.Logger) ([]byte, error) {
 	keys, marks := limitsKeys(secrets)
 	i, replaced, err := l.LimitsKey(ctx, marks)

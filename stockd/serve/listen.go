@@ -12,7 +12,8 @@ import (
 	"ticketrush/stockd/command/failure"
 )
 
-// Listen listens on a TCP address. Its errors advise changing the setting or flag named by setting.
+// Listen listens on a TCP address. The setting parameter names the setting or flag that supplied the address, so that
+// errors can tell the user what to change.
 func Listen(ctx context.Context, addr, setting string) (net.Listener, error) {
 	l, err := new(net.ListenConfig).Listen(ctx, "tcp", addr)
 	switch {

@@ -9,7 +9,7 @@ import (
 	"ticketrush/stockd/mail"
 )
 
-// openOutbox opens the mail outbox. Sending yields to the API while write requests are running or queued.
+// openOutbox opens the mail outbox. The outbox throttles sending while API write requests are running or queued.
 func openOutbox(ctx context.Context, sender *mail.Sender, perSecond float64, l *ledger.DB,
 	a api.Config) (*mail.Outbox, error) {
 	return mail.Open(ctx, mail.Config{

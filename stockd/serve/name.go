@@ -13,14 +13,17 @@ var errNameInUse = errors.New("another process is running under this name")
 
 const (
 	namePollInterval = 100 * time.Millisecond
-	// nameWaitMax is the longest session TTL. It bounds the wait if the ledger's clock was set back.
+	// nameWaitMax limits the wait for an old session to expire, in case the ledger's clock was set back. It equals the
+	// longest allowed session TTL.
 	nameWaitMax = time.Minute
-	// renewalsOfLiveProcess is 2 because the last renewal of a crashed process may still commit after the crash.
+	// renewalsOfLiveProcess is the number of observed session renewals that proves that another process is alive. One is
+	// not enough, because the last renewal of a crashed process may still commit after the crash.
 	renewalsOfLiveProcess = 2
 )
 
-// awaitFreeName returns errNameInUse if another process keeps renewing a session under the node's name. After a crash
-// it returns at once if Postgres has seen the connection close, and otherwise when the session expires.
+// awaitFreeName waits until no other process uses the node's name. It returns errNameInUse if another process keeps
+// renewing a session under that name. If the previous process crashed, awaitFreeName returns at once if Postgres has
+// seen its connection close, and otherwise when its session expires.
 func awaitFreeName(ctx context.Context, l *ledger.DB, name string) error {
 	var expiry time.Time
 	renewals := 0

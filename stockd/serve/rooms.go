@@ -39,12 +39,12 @@ func newWaitingRooms(c config.Config, s config.Secrets, log *slog.Logger, regist
 	return w, nil
 }
 
-// shedStrain is the strain reported when load shedding begins. From this level, rooms with an automatic rate admit
-// fewer visitors.
+// shedStrain is the load level (see waitingRooms.strain) that is reported when load shedding begins. At or above this
+// level, rooms with an automatic admission rate admit fewer visitors.
 const shedStrain = 0.8
 
-// strain returns the API's load level: 0 if no hold, read or purchase requests are shed, and otherwise from shedStrain
-// to 1 as the shed fraction grows.
+// strain returns the API's load level, from 0 to 1. It is 0 if no hold, read or purchase requests are being shed.
+// Otherwise it rises from shedStrain to 1 with the fraction of requests that are shed.
 func (w *waitingRooms) strain() (strain float64) {
 	n := w.gate.Numbers(time.Since(w.began))
 	for _, class := range []shed.Class{shed.Hold, shed.Look, shed.Buy} {

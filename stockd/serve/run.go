@@ -22,8 +22,8 @@ import (
 	"ticketrush/stockd/web/admin"
 )
 
-// internalConnections is the internal listener's connection limit. Each peer node uses up to 256, and each edge a few,
-// plus one per claim that is waiting for a room's owner (limited by package client).
+// internalConnections is the internal listener's connection limit. Each peer node uses up to 256 connections. Each edge
+// uses a few, plus one for each pass claim that is waiting for a room's owner; package client limits those.
 const internalConnections = 8000
 
 // apiNode combines a node and its ledger to implement api.Node.
@@ -38,8 +38,9 @@ func run(ctx context.Context, c config.Config, s config.Secrets, log *slog.Logge
 	n *node.Node, rooms *waitingRooms, listeners [2]net.Listener) error {
 	ctx, failed := context.WithCancelCause(ctx)
 	defer failed(nil)
-	// All setup that needs the ledger must precede Start. After Start, the ledger is unavailable until the node has its
-	// peers' commit marks, and the peers may be waiting for this node's internal listener.
+	// All setup that needs the ledger must precede Start. After Start, the ledger is unavailable until the node has
+	// received its peers' commit marks (their records of recent commits, which detect data loss). The peers may in turn be
+	// waiting for this node's internal listener.
 	orders, err := newOrders(ctx, c, s, log, registry, n)
 	if err != nil {
 		rooms.rooms.Close()

@@ -55,9 +55,9 @@ func newNode(c config.Config, s config.Secrets, log *slog.Logger,
 	return n, certificate, nil
 }
 
-// Run runs a node until ctx is cancelled. It opens the ports after it has opened the ledger, so that clients do not
-// wait on a node that cannot serve, and before it joins the cluster, so that a port conflict is found before the node
-// owns partitions.
+// Run runs a node until ctx is cancelled. It opens the ledger, then listens on its ports, and then joins the cluster.
+// With this order, clients do not wait on a node that cannot serve, and a port conflict is found before the node owns
+// partitions.
 func Run(ctx context.Context, c config.Config, s config.Secrets, log *slog.Logger) error {
 	registry := prometheus.NewRegistry()
 	registry.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
@@ -114,8 +114,8 @@ func CheckDatabaseUser(ctx context.Context, l *ledger.DB) error {
 		errDatabaseUser, user.Name))
 }
 
-// admitNode checks the database user and the secrets, and that no running node has the same name. It does not write to
-// the ledger.
+// admitNode runs the startup checks: the database user has the required privileges, the secrets match the ledger, and
+// no running node has the same name. It does not write to the ledger.
 func admitNode(ctx context.Context, l *ledger.DB, name string, s config.Secrets, log *slog.Logger) error {
 	if err := CheckDatabaseUser(ctx, l); err != nil {
 		return err
@@ -137,8 +137,8 @@ const (
 	openLogInterval   = 10 * time.Second       // between warnings in the log
 )
 
-// openLedger calls open, retrying for up to wait while Postgres is unavailable. After a power failure, Postgres may
-// start later than the node.
+// openLedger calls the open function, and retries while Postgres is unavailable until the wait duration has elapsed.
+// After a power failure, Postgres may start later than the node.
 func openLedger(ctx context.Context, open func(context.Context) error, wait time.Duration, log *slog.Logger) error {
 	begin, logged := time.Now(), time.Time{}
 	for {

@@ -33,7 +33,7 @@ type status struct {
 	mu   sync.Mutex // guards the fields below
 	at   time.Time
 	last metricsSnapshot
-	now  admin.Node // rates computed at the time at
+	now  admin.Node // cached rates; the at field holds the time of their computation
 }
 
 // metricsSnapshot holds the cumulative flush and rejection metrics at one point in time.
@@ -135,10 +135,10 @@ func (s *status) addCluster(ctx context.Context, own *node.Status, out *admin.St
 	}
 }
 
-// callsMax is the maximum number of abandoned outbox calls on the admin page.
+// callsMax is the maximum number of dead outbox calls (those that exhausted their retries) on the admin page.
 const callsMax = 20
 
-// addDeadCalls adds the abandoned outbox calls, if there are any, and an alarm for them.
+// addDeadCalls adds the outbox calls that exhausted their retries, if there are any, and an alarm for them.
 func (s *status) addDeadCalls(ctx context.Context, out *admin.Status) {
 	calls, err := s.node.Ledger().OutboxCount(ctx)
 	if err != nil || calls.Dead == 0 {

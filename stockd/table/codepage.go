@@ -8,8 +8,8 @@ import (
 	"golang.org/x/text/encoding/charmap"
 )
 
-// sharedLetters maps a byte to its character if the western, central and northern European and Turkish code pages agree
-// on it, as for ä, ö, ü, ß and é. Other bytes map to 0.
+// sharedLetters maps each byte to the character that it encodes in all of the western European, central European,
+// northern European and Turkish code pages, such as ä, ö, ü, ß and é. Bytes on which these code pages differ map to 0.
 var sharedLetters = func() (sure [256]rune) {
 	for i := 0x80; i < 0x100; i++ {
 		r := charmap.Windows1252.DecodeByte(byte(i))
@@ -24,9 +24,9 @@ var sharedLetters = func() (sure [256]rune) {
 	return sure
 }()
 
-// isWindows1252 reports whether a line is certainly in Windows-1252, the encoding of Excel's plain CSV in western
-// Europe and America. Files do not declare their code page, so all non-ASCII letters must be in sharedLetters, and at
-// most two of them may be adjacent within a Latin word.
+// isWindows1252 reports whether a line can safely be decoded as Windows-1252, the encoding of Excel's plain CSV in
+// western Europe and America. Files do not declare their code page, so the test is conservative: all non-ASCII letters
+// must be in sharedLetters, and at most two of them may be adjacent within a Latin word.
 func isWindows1252(line []byte) bool {
 	run := 0 // consecutive non-ASCII letters
 	for i, b := range line {

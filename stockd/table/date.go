@@ -18,17 +18,18 @@ var serial = regexp.MustCompile(`^[45]\d{4}(?:[.,]\d+)?$`)
 
 const wantTime = "is not a time: write it as 2026-06-03 10:00:00"
 
-// date is a parsed date. swap means that day and month may be transposed.
+// date is a parsed date and time of day. The swap field is set if day and month may be transposed.
 type date struct {
 	year, month, day int
 	swap             bool
 	dayFirst         bool // certain, because the first number is above 12
 	monthFirst       bool
 	clock            [4]int         // hour, minute, second, nanosecond
-	zone             *time.Location // nil: not named
+	zone             *time.Location // nil if the text names no time zone
 }
 
-// parseDate parses a date without the context of its column. why is the error message, or empty on success.
+// parseDate parses a date without the context of its column. The second result is an error message, or empty on
+// success.
 func parseDate(text string) (d date, why string) {
 	m := datePattern.FindStringSubmatch(numericDate(Digits(strings.TrimPrefix(text, dateMark))))
 	if m == nil || m[2] != m[4] {
@@ -91,7 +92,8 @@ func numericDate(text string) string {
 	return m[day] + "." + monthKeys[strings.ToLower(m[name])] + "." + m[year] + text[len(m[0]):]
 }
 
-// readClock parses hour, minute, second, fraction, a or p, and zone.
+// readClock sets the time of day from the regexp submatches in m: hour, minute, second, fraction of a second, AM/PM
+// letter and time zone. It reports whether they are valid.
 func (d *date) readClock(m []string) bool {
 	hour, _ := strconv.Atoi(m[0])
 	minute, _ := strconv.Atoi(m[1])
@@ -127,7 +129,8 @@ func (d *date) readClock(m []string) bool {
 	return true
 }
 
-// time parses a date of column i. The rest of the column decides whether 6/3/2026 is in June or in March.
+// time parses a date from column i. For an ambiguous date such as 6/3/2026, the column's other dates determine whether
+// the day or the month comes first.
 func (t *table) time(i int, text string, zone *time.Location) (at time.Time, why string) {
 	if text == "" {
 		return at, "is empty: a time is needed"

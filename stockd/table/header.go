@@ -12,7 +12,7 @@ import (
 
 const headingBytesMax = 256
 
-// header is the row with the headings, matched to a layout.
+// header is a candidate header row, with the result of matching its cells against a layout's columns.
 type header struct {
 	layout    *Layout
 	sheet     string   // the sheet's name, if the workbook has several
@@ -34,10 +34,10 @@ type header struct {
 // complete reports whether the row has all required columns.
 func (h *header) complete() bool { return h != nil && len(h.missing) == 0 }
 
-// fits reports whether the row is complete and certainly a header.
+// fits reports whether the row has all required columns and was not rejected as possibly being data.
 func (h *header) fits() bool { return h.complete() && h.rejection == "" }
 
-// matches returns the number of known headings; h may be nil.
+// matches returns the number of cells that match a column of the layout. It returns 0 if h is nil.
 func (h *header) matches() int {
 	if h == nil {
 		return 0
@@ -45,7 +45,8 @@ func (h *header) matches() int {
 	return h.found
 }
 
-// betterThan reports whether h is a better header candidate than other. Either may be nil.
+// betterThan reports whether h is a better header candidate than other. Either may be nil. The criteria are, in order:
+// all required columns present, more matching headings, fewer missing columns, a wider row, and no ambiguous heading.
 func (h *header) betterThan(other *header) bool {
 	switch {
 	case h == nil || other == nil:
@@ -62,8 +63,8 @@ func (h *header) betterThan(other *header) bool {
 	return h.width > other.width
 }
 
-// headingKey returns a heading's letters and digits in lower case, for comparisons. It keeps the sign of "+1", and
-// reads only headingBytesMax bytes.
+// headingKey normalises a heading for comparison, keeping only its letters and digits, in lower case, and the plus sign
+// in "+1". It reads at most headingBytesMax bytes.
 func headingKey(heading string) string {
 	heading = heading[:min(len(heading), headingBytesMax)]
 	k := strings.Map(func(r rune) rune {
@@ -78,7 +79,7 @@ func headingKey(heading string) string {
 	return strings.ReplaceAll(k, "+", "")
 }
 
-// match compares a row with the columns of a layout.
+// match matches a row's cells against the columns of a layout, and returns the row as a header candidate.
 func match(layout *Layout, line int, cells []string) *header {
 	h := &header{layout: layout, line: line, row: slices.Clone(cells)}
 	keys := make([]string, len(cells))
@@ -184,7 +185,7 @@ var totals = []string{
 	"totale", "somme", "soustotal", "totaal", "suma", "soma",
 }
 
-// hasTotal reports whether a row begins with one of totals.
+// hasTotal reports whether a row begins with a word such as "total" or "sum".
 func hasTotal(cells []string) bool {
 	for _, c := range cells {
 		if k := headingKey(c); k != "" {

@@ -11,12 +11,12 @@ import (
 // headerRowsMax is the number of non-empty rows that are searched for the header.
 const headerRowsMax = 30
 
-// findHeader returns the header of a table, or the row that is closest to one. The header is the first row with all
-// required columns, unless that row turns out to be a title.
+// findHeader returns a table's header row or, if there is none, the row that most resembles a header. The header is the
+// first row with all required columns, unless a later row shows that it is only a title.
 func findHeader(r records, layouts []Layout) (*header, error) {
 	var best *header
 	previous := 0 // the last line with content
-	block := 0    // the most filled cells in a row since the last empty line
+	block := 0    // largest number of non-empty cells in any row since the last empty line
 	for range headerRowsMax {
 		line, cells, err := r.next()
 		if errors.Is(err, io.EOF) || err != nil && best.complete() {
@@ -64,8 +64,8 @@ func matchBest(layouts []Layout, line int, cells []string) (best *header) {
 	return best
 }
 
-// credible reports whether a complete row is unlikely to be data: its required headings are not ambiguous, or it
-// consists of several headings and nothing else.
+// credible reports whether a row with all required columns is likely to be a header rather than data. That is the case
+// if none of its required headings is ambiguous, or if it consists of several headings and nothing else.
 func (h *header) credible() bool { return h.ambiguous == "" || h.found > 1 && h.found == h.filled }
 
 // markAmbiguous marks the row as unusable because its ambiguous heading may be a data value.
@@ -75,7 +75,8 @@ func (h *header) markAmbiguous() {
 		"begin the table with a header that has the column %s", h.ambiguous, h.layout.Columns[i].Name)
 }
 
-// replaces reports whether h is the header, and the complete row above it only a title.
+// replaces reports whether h should replace an earlier header candidate, which has all required columns but appears to
+// be only a title.
 func (h *header) replaces(above *header) bool {
 	switch {
 	case !h.fits() || h.hasValue && above.ambiguous == "" && above.layout == h.layout:
@@ -86,7 +87,8 @@ func (h *header) replaces(above *header) bool {
 	return h.found == above.found && h.ambiguous == "" && (above.ambiguous != "" || h.width > above.width)
 }
 
-// mayHeadTable reports whether the lines below a replaced row may be data. A label such as "Name:" is not a header.
+// mayHeadTable reports whether h, a candidate that a later row has replaced, could still be a real header, so that the
+// lines below it may be data. A label such as "Name:" is not a header.
 func (h *header) mayHeadTable(layout *Layout) bool {
 	isLabel := slices.ContainsFunc(h.names, func(name string) bool { return strings.HasSuffix(name, ":") })
 	return h.found > 1 && h.found == h.filled ||

@@ -2,10 +2,10 @@ package table
 
 import "cmp"
 
-// Limits bound the work that a compressed workbook may cause. Each caller sets them to fit its largest legitimate
-// file. A zero field means the default.
+// Limits bounds the work that reading a compressed workbook may cause, as a defence against zip bombs. Each caller sets
+// the limits to fit its largest legitimate file. A zero field selects the default.
 type Limits struct {
-	Unpacked int64 // bytes of all parts together
+	Unpacked int64 // total uncompressed size of the workbook, in bytes
 	Text     int64 // bytes of the table's cells; a shared string counts once per use, an empty cell as one byte
 }
 

@@ -7,10 +7,12 @@ import (
 	"strings"
 )
 
-// overflowMax limits the line numbers that the summary of further skipped lines lists.
+// overflowMax is the maximum number of line numbers in the summary note, which covers the lines that are skipped after
+// notesMax is reached.
 const overflowMax = 200
 
-// Skip adds a note to the result of Read that the caller has skipped the row. why is a clause such as "it is a total".
+// Skip records that the caller has skipped the row, as a note in the result of Read. The reason is a clause such as "it
+// is a total".
 func (r *Row) Skip(why string) {
 	t := r.table
 	if len(t.notes) < notesMax {
@@ -27,7 +29,8 @@ func (t *table) skipAbove(line int, cells []string) {
 	}
 }
 
-// noteJoined reports the first cell that seems to contain another row, as between two stray quotation marks.
+// noteJoined adds a note for the first cell that seems to contain a following row. This happens when two stray
+// quotation marks enclose a line break.
 func (t *table) noteJoined(row *Row) {
 	separator := t.document.separator()
 	if separator == 0 || t.joined {
@@ -43,7 +46,8 @@ func (t *table) noteJoined(row *Row) {
 	}
 }
 
-// allNotes returns the notes with the summaries of lines above the header and of lines beyond notesMax.
+// allNotes returns the notes about skipped lines, plus a summary of the lines above the header and a summary of the
+// skipped lines beyond notesMax.
 func (t *table) allNotes() []Fault {
 	notes := t.notes
 	if len(t.above) > 0 {

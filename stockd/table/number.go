@@ -33,11 +33,12 @@ type number struct {
 	negative bool
 	whole    string
 	fraction string
-	mark     byte // '.' or ',' if it may separate thousands or decimals; else 0
-	decimal  byte // the mark that certainly separates decimals; else 0
+	mark     byte // '.' or ',' if it could be a thousands or a decimal separator; else 0
+	decimal  byte // the decimal separator, if it is unambiguous; else 0
 }
 
-// parseNumber parses a number without the context of its column. why is the error message, or empty on success.
+// parseNumber parses a number without the context of its column. The second result is an error message, or empty on
+// success.
 func parseNumber(text string) (n number, why string) {
 	text = signs.Replace(Digits(text))
 	text, n.negative = strings.CutPrefix(text, "-")
@@ -93,8 +94,8 @@ func (n number) scientific(text string) (number, string) {
 	return n, ""
 }
 
-// Decimal converts a single number, as "1234.50", "50,00" or "1.234,50", to a decimal point and no thousands marks. It
-// returns an error if the number is ambiguous, as 1.234.
+// Decimal normalises a number such as "1234.50", "50,00" or "1.234,50" to a form with a decimal point and no thousands
+// separators. It returns an error for an ambiguous number such as "1.234".
 func Decimal(text string) (string, error) {
 	n, why := parseNumber(strings.TrimSpace(text))
 	switch {
@@ -107,7 +108,7 @@ func Decimal(text string) (string, error) {
 	return n.String(), nil
 }
 
-// isGrouped reports whether mark divides whole into groups of three digits.
+// isGrouped reports whether the separator divides a number's integer part into groups of three digits.
 func isGrouped(whole string, mark byte) bool {
 	groups := strings.Split(whole, string(mark))
 	for i, g := range groups {
@@ -129,12 +130,14 @@ func (n number) String() string {
 	return text
 }
 
-// decimal parses a number of column i. Whether 1.234 has thousands or decimals is decided by, in this order:
+// decimal parses a number from column i. Whether the separator in 1.234 is a thousands or a decimal separator is
+// decided by these rules, in order:
 //
-//   - the other numbers of the column;
-//   - the file's separator: files with commas have decimal points, and files with semicolons decimal commas. Numbers
-//     of a workbook have points;
-//   - usual, if three decimals are usual for such amounts.
+//   - The column's other numbers show the notation.
+//   - Comma-separated files use a decimal point, and semicolon-separated files a decimal comma.
+//   - It is a decimal separator if the usual parameter is true, meaning that such amounts have three decimals.
+//
+// Numbers in a workbook always use a decimal point.
 func (t *table) decimal(i int, text string, usual bool) (value, why string) {
 	if text == "" {
 		return "", "is empty: a number is needed"

@@ -13,9 +13,9 @@ import (
 	"golang.org/x/text/unicode/norm"
 )
 
-// Row is one row of a table. Its methods take the Name of a Column, and panic for unknown names.
+// Row is one row of a table. Its methods identify a column by Column.Name, and panic for unknown names.
 //
-// A method that returns ok records an invalid cell's error itself, and then returns a zero value and false.
+// If a cell is invalid, the methods that have an ok result record the error and return a zero value and false.
 type Row struct {
 	table *table
 	line  int
@@ -74,7 +74,8 @@ func (r *Row) Filled(column string) bool { return r.text(r.index(column)) != "" 
 // empty in them.
 func (r *Row) IsTotal() bool { return hasTotal(r.cells) }
 
-// HasTotalIn reports whether a column has a word for a total, other than one that is also a person's name.
+// HasTotalIn reports whether the cell in the given column contains a word such as "total". It ignores such words that
+// are also personal names.
 func (r *Row) HasTotalIn(column string) bool {
 	k := headingKey(r.text(r.index(column)))
 	return slices.Contains(totals, k) && !slices.Contains([]string{"sum", "suma", "soma"}, k)
@@ -91,8 +92,8 @@ func (r *Row) Text(column string) string {
 	return text
 }
 
-// Label returns a name or number, for example of a seat. It turns 1.0, as some programs write whole numbers, into 1. It
-// rejects names like 1-2 that a spreadsheet has converted to dates.
+// Label returns a cell as an identifier, such as a seat's name or number. It converts "1.0" to "1", because some
+// programs write whole numbers that way. It rejects names like 1-2 that a spreadsheet has converted to dates.
 func (r *Row) Label(column string) string {
 	text := r.Text(column)
 	if len(text) > 4 && datedLabel.MatchString(text) {
@@ -108,8 +109,8 @@ func (r *Row) Label(column string) string {
 // Decimal returns a number in the notation of Go and SQL, with all its digits: "-1234.50". It fails for an empty cell.
 func (r *Row) Decimal(column string) (number string, ok bool) { return r.Amount(column, 0) }
 
-// Amount is Decimal for amounts with a known number of decimals. With three it can also read 1.234 when nothing else
-// in the table shows whether the mark separates thousands.
+// Amount is like Decimal, for amounts with a known number of decimal places. If that number is three, an otherwise
+// ambiguous value such as 1.234 is read as having a decimal separator.
 func (r *Row) Amount(column string, decimals int) (number string, ok bool) {
 	i := r.index(column)
 	number, why := r.table.decimal(i, r.text(i), decimals == 3)
@@ -132,7 +133,7 @@ func (r *Row) Float(column string) (number float64, ok bool) {
 	return number, err == nil
 }
 
-// Int returns a whole number; 12.0 is one. It fails for an empty cell.
+// Int parses a cell as a whole number, and also accepts forms such as 12.0. It fails for an empty cell.
 func (r *Row) Int(column string) (number int, ok bool) {
 	i := r.index(column)
 	text, why := r.table.decimal(i, r.text(i), false)
@@ -159,8 +160,9 @@ func (r *Row) Time(column string, zone *time.Location) (at time.Time, ok bool) {
 	return at, why == ""
 }
 
-// Fail records an error for a cell, or for the whole row if column is empty, which makes Read reject the table. why
-// completes a sentence about the cell's content: "must be a name of at most 64 letters".
+// Fail records an error for a cell, or for the whole row if column is empty. Read then rejects the table. The message
+// is a format string that completes a sentence about the cell's content, such as "must be a name of at most 64
+// letters".
 func (r *Row) Fail(column, why string, args ...any) {
 	if len(args) > 0 {
 		why = fmt.Sprintf(why, args...)
@@ -232,7 +234,7 @@ func clean(text string) string {
 	return strings.TrimSpace(text)
 }
 
-// visible reports whether a cell is non-empty after clean.
+// visible reports whether a cell has content other than white space and invisible characters.
 func visible(text string) bool {
 	for _, r := range text {
 		if !unicode.IsSpace(r) && blanks.Replace(string(r)) != "" {

@@ -2,8 +2,9 @@ package table
 
 import "strings"
 
-// style is the number and date notation of a column, inferred from its unambiguous cells. The date order applies to the
-// whole file. Decimal marks may differ between columns, for example between a typed one and a generated one.
+// style is the number and date notation of a column, inferred from its unambiguous cells. The order of day and month
+// applies to the whole file. The decimal separator is per column, because a hand-typed column may differ from a
+// generated one.
 type style struct {
 	point, comma         bool // seen as the decimal mark
 	dayFirst, monthFirst bool

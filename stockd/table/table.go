@@ -34,8 +34,8 @@ type Column struct {
 	Name     string   // the key for Row's methods, and the default heading
 	Also     []string // alternative headings
 	Optional bool
-	// Ambiguous are further headings that also occur as values, such as "Guest". They match last, and a row that
-	// resembles data does not become the header because of them.
+	// Ambiguous lists further headings that may also occur as cell values, such as "Guest". They are tried last, and are
+	// not enough to make a row that resembles data the header.
 	Ambiguous []string
 }
 
@@ -95,12 +95,12 @@ func lineError(line int, format string, args ...any) error {
 	return &Error{Faults: []Fault{{Line: line, Why: fmt.Sprintf(format, args...)}}}
 }
 
-// Read calls each for every non-empty row below the header. The header is the first of the top 30 rows that has all
-// required columns of a layout and is not a title. A Row is valid only during the call.
+// Read calls the callback for every non-empty row below the header. A Row is valid only during the call. The header is
+// the first of the top 30 rows that has all required columns of a layout and is not a title. The returned notes list
+// every non-empty line that was skipped.
 //
-// The error is a read error of src, or an *Error that lists the invalid cells, including those from Row.Fail. Read
-// continues after an invalid cell to find more, so the caller must discard all rows on error. notes lists every
-// non-empty line that was skipped.
+// The error is either a read error from src, or an *Error that lists the invalid cells, including those reported with
+// Row.Fail. Read continues after an invalid cell to find more, so the caller must discard all rows on error.
 func Read(src Source, layouts []Layout, each func(*Row)) (notes []Fault, err error) {
 	return Limits{}.Read(src, layouts, each)
 }
@@ -130,7 +130,7 @@ func (l Limits) Read(src Source, layouts []Layout, each func(*Row)) (notes []Fau
 	return t.allNotes(), nil
 }
 
-// document is an opened file whose header is known. records restarts at the first line.
+// document is an opened file whose header is known. Each call of its records method iterates from the first line.
 type document interface {
 	records() (records, error)
 	separator() rune                  // 0: a workbook
@@ -152,7 +152,7 @@ type table struct {
 	faults   []Fault
 	notes    []Fault
 	above    []int  // lines with content above the header
-	title    string // the first of their cells
+	title    string // the first cell of those lines
 	overflow []int  // the first lines that were skipped after notesMax notes
 	skipped  int    // the number of such lines
 	joined   bool   // noteJoined has added its note
@@ -212,7 +212,7 @@ func (t *table) skipNonData(row *Row) bool {
 	return true
 }
 
-// fail records an error. A cell gets only its first one, because further errors follow from it.
+// fail records an error. Only the first error of each cell is kept, because later ones are consequences of it.
 func (t *table) fail(f Fault) {
 	f.Sheet = t.header.sheet
 	sameCell := func(other Fault) bool { return f.Column != "" && other.Line == f.Line && other.Column == f.Column }

@@ -46,8 +46,8 @@ func openText(src Source, t *table) (document, error) {
 		d.sepLine, candidates = true, []rune{c}
 	}
 	var best *header
-	var failed error  // of the separator of best
-	var tooWide error // of any separator
+	var failed error  // the error, if any, with the best separator so far
+	var tooWide error // a "too many cells" error with any separator
 	for i, c := range candidates {
 		attempt := *d
 		attempt.comma = c

@@ -10,8 +10,8 @@ import (
 	"time"
 )
 
-// textBudget counts the cell text that a reader returns. Shared strings and distant columns make that text much larger
-// than the XML.
+// textBudget counts and limits the bytes of cell text that are read from a sheet. That text can be much larger than the
+// sheet's XML, because shared strings repeat and rows are padded with empty cells.
 type textBudget struct{ used, limit int64 }
 
 // workbookRows iterates over the non-empty rows of a sheet.
@@ -107,7 +107,8 @@ func (r *workbookRows) readRow(row xml.StartElement) error {
 	return nil
 }
 
-// columnNumber returns 28 for the reference AB7, 0 if it has no column, and more than columnsMax for a longer one.
+// columnNumber returns the 1-based column number of a cell reference, such as 28 for AB7. It returns 0 if the reference
+// has no column letters, and a number above columnsMax if it has too many.
 func columnNumber(reference string) (column int) {
 	for _, c := range strings.ToUpper(strings.TrimPrefix(reference, "$")) {
 		if c < 'A' || c > 'Z' || column > columnsMax {

@@ -38,7 +38,8 @@ func scanPart(part *zip.File) (*partScanner, error) {
 	return s, nil
 }
 
-// convert decodes a declared character set. It accepts one declaration, since each would add a decoder to the chain.
+// convert returns a decoder for the character set in an XML declaration. It accepts only one declaration per part,
+// because each would stack another decoder on the reader.
 func (s *partScanner) convert(label string, r io.Reader) (io.Reader, error) {
 	s.decoder.CharsetReader = nil
 	return charset.NewReaderLabel(label, r)
@@ -117,8 +118,8 @@ func (s *partScanner) each(visit func(*partScanner, xml.StartElement) error) (er
 	return err
 }
 
-// content reads to the end of the current cell or shared string, and returns its value or the text of its runs. It
-// omits phonetic hints, and reports only whether there is a formula.
+// content reads to the end of the current cell or shared string, and returns its value or its concatenated rich-text
+// runs, without phonetic hints. It also reports whether the cell has a formula.
 func (s *partScanner) content() (_ string, formula bool, _ error) {
 	var value, text []byte
 	for depth := len(s.open); len(s.open) >= depth; {

@@ -97,8 +97,9 @@ func errSharedStrings() error {
 	return tableError("the workbook has too many different texts: save it as CSV UTF-8")
 }
 
-// checkXML rejects a part that is damaged or exceeds a limit, before the caller receives any row. It tolerates damage
-// in properties and relationships: most are never read, and the others report it when they are.
+// checkXML rejects a workbook part (zip entry) that is damaged or exceeds a limit, before the caller receives any row.
+// It tolerates damage in property and relationship parts: most are never read, and damage in the others is reported
+// when they are read.
 func checkXML(part *zip.File) error {
 	s, err := scanPart(part)
 	if err != nil {
@@ -135,7 +136,8 @@ type relationships struct {
 	byKind map[string]*zip.File // by the last element of the type, such as "styles"
 }
 
-// relationships reads the references of a part; the empty name means the archive itself.
+// relationships returns the parts that the named workbook part refers to. The empty name selects the archive's root
+// relationships.
 func (a archive) relationships(name string) (relationships, error) {
 	found := relationships{map[string]*zip.File{}, map[string]*zip.File{}}
 	directory, file := path.Split(partName(name))

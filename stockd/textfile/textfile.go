@@ -40,7 +40,7 @@ func ReadBytes(path string, limit int64) ([]byte, error) {
 	return nil, fmt.Errorf("%s has more than %d MB: check that it is the right file, or make it smaller", path, limit>>20)
 }
 
-// Read returns the text of a file as Decode does. Its errors name the file.
+// Read reads a text file and converts it to UTF-8 with [Decode]. Its errors name the file.
 func Read(path string) ([]byte, error) { return ReadLimited(path, BytesMax) }
 
 // ReadLimited is like Read for a file of at most limit bytes.
@@ -55,8 +55,8 @@ func ReadLimited(path string, limit int64) ([]byte, error) {
 	return text, nil
 }
 
-// Decode returns text as UTF-8 without a byte order mark, with line feeds. It reads UTF-8, and UTF-16 with or without
-// a mark. Its errors name the line and the remedy. They quote no content, because the file may hold secrets.
+// Decode converts text to UTF-8 with LF line endings and no byte order mark (BOM). It accepts UTF-8, and UTF-16 with or
+// without a BOM. Its errors name the line and the remedy. They quote no content, because the file may hold secrets.
 func Decode(text []byte) ([]byte, error) {
 	if what := foreign(text); what != "" {
 		return nil, fmt.Errorf("the file is %s", what)
@@ -110,13 +110,14 @@ func Lines(r io.Reader) *bufio.Scanner {
 	return lines
 }
 
-// content never returns nil, which bufio.Scanner would skip.
+// content returns a copy of a line without surrounding spaces, quotation marks and separators. It never returns nil,
+// because bufio.Scanner would skip a nil token.
 func content(line []byte) []byte {
 	return append([]byte{}, bytes.Trim(line, " \t\u00a0\";,")...)
 }
 
-// UTF16 reports whether a file that begins with head is UTF-16: it has a byte order mark, or every other byte is
-// mostly zero.
+// UTF16 reports whether a file is UTF-16, given its first bytes, and returns its byte order. A file counts as UTF-16 if
+// it has a byte order mark, or if most of its odd or even bytes are zero.
 func UTF16(head []byte) (unicode.Endianness, bool) {
 	switch {
 	case bytes.HasPrefix(head, []byte("\xff\xfe")):

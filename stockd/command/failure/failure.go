@@ -29,14 +29,14 @@ func (e *Error) Error() string {
 
 func (e *Error) Unwrap() error { return e.Err }
 
-// ByMisuse wraps err with the exit code Misused.
+// ByMisuse wraps err with the exit code for an invalid command line or configuration (Misused).
 func ByMisuse(err error) error { return &Error{Code: Misused, Err: err} }
 
-// ByAbsence wraps err with the exit code Missing.
+// ByAbsence wraps err with the exit code for an unavailable dependency (Missing).
 func ByAbsence(err error) error { return &Error{Code: Missing, Err: err} }
 
-// ByFile wraps an error from reading a file: with Missing if the file could not be accessed, and with Misused if its
-// content is invalid.
+// ByFile adds an exit code to an error from reading a file. The code is [Missing] if the file could not be accessed,
+// and [Misused] if its content is invalid.
 func ByFile(err error) error {
 	if _, ok := errors.AsType[*fs.PathError](err); ok {
 		return ByAbsence(err)

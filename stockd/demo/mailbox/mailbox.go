@@ -16,7 +16,7 @@ import (
 const (
 	bytesMax = 16 << 20
 	mailsMax = 500
-	// perAddressMax limits the messages kept per recipient, so that a rush does not evict those of a real visitor.
+	// perAddressMax limits the messages kept per recipient, so that a load test does not evict a real visitor's messages.
 	perAddressMax = 20
 )
 
@@ -61,7 +61,7 @@ func (b *Box) Received() int {
 	return b.received
 }
 
-// Mails returns the messages for a recipient, newest first. If to is empty, it returns all messages.
+// Mails returns the messages for a recipient, newest first. If the recipient is empty, it returns all messages.
 func (b *Box) Mails(to string) []Mail {
 	to = strings.TrimSpace(to)
 	return b.find(func(m Mail) bool { return to == "" || strings.EqualFold(m.To, to) })

@@ -90,7 +90,8 @@ func joinLines(text string) string {
 	return strings.Join(lines, ", ")
 }
 
-// parameterValue replaces the characters that the library would escape with a backslash, which parameters do not allow.
+// parameterValue makes text safe as an iCalendar parameter value. It replaces the characters that the library would
+// escape with a backslash, because parameters do not allow such escapes.
 func parameterValue(text string) string {
 	text = strings.NewReplacer(",", " ", ";", " ", ":", " ", `"`, " ", `\`, " ", "'", "’").Replace(stripControls(text))
 	return strings.Join(strings.Fields(text), " ")

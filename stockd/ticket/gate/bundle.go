@@ -33,8 +33,8 @@ type Bundle struct {
 	Venue  string    `json:"venue"`
 	// TimeZone is the IANA name of the venue's time zone, in which the gate shows times. Empty means UTC.
 	TimeZone string `json:"time_zone,omitempty"`
-	// StartsAt is the event's start time as of AsOf. ValidFrom and ValidUntil override the validity period in the ticket
-	// codes, because an event may be postponed after its tickets were signed.
+	// StartsAt is the event's start time when the bundle was created (AsOf). ValidFrom and ValidUntil override the
+	// validity period in the ticket codes, because an event may be postponed after its tickets were signed.
 	StartsAt   time.Time `json:"starts_at"`
 	ValidFrom  time.Time `json:"valid_from"`
 	ValidUntil time.Time `json:"valid_until"`
@@ -45,8 +45,8 @@ type Bundle struct {
 	Types []string `json:"types"`
 	// Keys holds the public keys by number. Key 1 is the current signing key; the others verify older tickets.
 	Keys map[string][]byte `json:"keys"`
-	// Withdrawn lists the public keys whose private keys have leaked. If there are any, Codes holds the CodeHash of each
-	// ticket, and a code signed by a withdrawn key is valid only if its hash matches.
+	// Withdrawn lists the public keys whose private keys have leaked. If there are any, the Codes field holds the CodeHash
+	// of each ticket, and a code signed by a withdrawn key is valid only if its hash matches.
 	Withdrawn [][]byte             `json:"withdrawn_keys,omitempty"`
 	Codes     map[uuid.UUID][]byte `json:"codes,omitempty"`
 	// Seats maps the IDs of sold seats, in decimal, to their labels.
@@ -58,7 +58,8 @@ type Bundle struct {
 	// Holders maps ticket IDs to encrypted holder names. Decryption requires the ticket's code, so a stolen gate device
 	// reveals no names.
 	Holders map[uuid.UUID][]byte `json:"holders"`
-	// Revoked maps revoked tickets to the reason. Since is the cursor for fetching later revocations.
+	// Revoked maps each revoked ticket to the reason for its revocation. The Since field is the cursor for fetching later
+	// revocations.
 	Revoked map[uuid.UUID]string `json:"revoked"`
 	Since   string               `json:"since"`
 }

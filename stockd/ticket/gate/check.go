@@ -17,8 +17,8 @@ import (
 // Result is the outcome of a scan.
 type Result string
 
-// Scan results. OK is green. Again, Unlisted and Clock are amber, which leaves the decision to the door staff. All
-// others are red.
+// Scan results, each shown as a traffic-light colour. [OK] is green. [Again], [Unlisted] and [Clock] are amber, which
+// leaves the decision to the door staff. All others are red.
 const (
 	OK         Result = "ok"
 	Again      Result = "again"       // the ticket, or another one for its seat, was already scanned
@@ -56,7 +56,7 @@ type Verdict struct {
 	Seat   string    `json:"seat,omitempty"`
 	Type   string    `json:"type,omitempty"`
 	Holder string    `json:"holder,omitempty"`
-	// First is the earlier scan when Result is Again.
+	// First is the earlier scan, if this scan is a repeat (Result == Again).
 	First *Scan `json:"first,omitempty"`
 }
 
@@ -64,8 +64,8 @@ type Verdict struct {
 // wrong.
 const maxClockSkew = 5 * time.Minute
 
-// Judge validates a code against the bundle at the device's time now. It does not detect repeated scans; Checker.Check
-// does. If rehearse is set, the event's validity period is ignored.
+// Judge validates a ticket code against the bundle, given the device's current time. It does not detect repeated scans;
+// Checker.Check does. If rehearse is true, the event's validity period is ignored.
 func (b *Bundle) Judge(text string, now time.Time, rehearse bool) Verdict {
 	v, _ := b.validate(text, now, rehearse)
 	return v
@@ -190,8 +190,8 @@ type Checker struct {
 	bundle *Bundle
 }
 
-// NewChecker returns a Checker that records its scans under the name gate. If rehearse is set, the event's validity
-// period is ignored.
+// NewChecker returns a Checker that records its scans under the given gate name. If rehearse is true, the event's
+// validity period is ignored.
 func NewChecker(gate string, b *Bundle, log *Log, rehearse bool) (*Checker, error) {
 	if !validGate(gate) {
 		return nil, fmt.Errorf("%q is no name for a gate: use 1 to %d visible characters", gate, gateNameMax)

@@ -15,9 +15,12 @@ const (
 	commitDelay = time.Minute
 )
 
-// SetTickets sets the list of valid tickets, which the caller has read after AsOf. A ticket that was signed shortly
-// before AsOf may be missing only because its commit was in flight. That allowance does not extend to tickets signed
-// before lastLoss, the time until which the ledger may have lost commits.
+// SetTickets sets the list of valid tickets, which the caller must have read after b.AsOf. It also sets
+// b.CompleteUntil, the signing time up to which the list is complete.
+//
+// CompleteUntil is normally slightly before AsOf, because a ticket signed just before AsOf may not have been committed
+// yet. Tickets signed before lastLoss, the latest time at which the ledger may have lost commits, get no such grace
+// period.
 func (b *Bundle) SetTickets(ids []uuid.UUID, lastLoss time.Time) {
 	b.Tickets = make([]byte, 0, len(ids)*idBytes)
 	compare := func(x, y uuid.UUID) int { return bytes.Compare(x[:], y[:]) }

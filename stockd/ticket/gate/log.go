@@ -123,8 +123,8 @@ func (l *Log) Cut() int { return l.truncated }
 // Scans returns all scans in the order in which they were written.
 func (l *Log) Scans() []Scan { return l.scans }
 
-// Add appends a scan and syncs it to disk. before reports whether the ticket or its seat was already scanned, and first
-// is the earliest such scan. After a write error the scan may or may not be stored, and the log is closed.
+// Add appends a scan and syncs it to disk. If the ticket or its seat was already scanned, Add returns the earliest such
+// scan and true. After a write error the scan may or may not be stored, and the log is closed.
 func (l *Log) Add(s Scan) (first Scan, before bool, err error) {
 	s = s.normalized()
 	line, err := json.Marshal(s)

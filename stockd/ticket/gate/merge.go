@@ -25,7 +25,8 @@ func Merge(logs ...[]Scan) []Scan {
 // Doubles returns the repeated scans of each ticket in a merged log, in order. Seats.Doubles also compares seats.
 func Doubles(merged []Scan) (doubles []Double) { return Seats{}.Doubles(merged) }
 
-// Doubles returns the scans of a merged log that are not the first of their ticket or seat, in order.
+// Doubles returns the duplicate scans in a merged log, in order. A scan is a duplicate if its ticket or its seat was
+// scanned earlier.
 func (seats Seats) Doubles(merged []Scan) (doubles []Double) {
 	first := map[seatKey]Scan{}
 	for _, s := range merged {

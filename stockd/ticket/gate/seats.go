@@ -119,8 +119,8 @@ func (seats Seats) Write(log string) error {
 // Seats returns the seats of the log's tickets.
 func (l *Log) Seats() Seats { return l.seats }
 
-// openSeats reads the seats file and opens it for appending. The log's lock covers it. Rewriting the file first removes
-// an incomplete last line and any encoding that an editor has added.
+// openSeats reads the seats file, rewrites it and opens it for appending. Rewriting removes an incomplete last line and
+// undoes any change of encoding by an editor. The log's file lock also protects the seats file.
 func (l *Log) openSeats(log string) (err error) {
 	if err := l.seats.Read(log); err != nil {
 		return err

@@ -12,8 +12,8 @@ const (
 	codeSide = 62.0 // including the quiet zone
 )
 
-// PDF renders the tickets as an A4 document with one ticket per page and the creation date made. It returns ErrSymbol
-// if a code cannot be encoded.
+// PDF renders the tickets as an A4 document with one ticket per page. The argument is the document's creation date. It
+// returns ErrSymbol if a code cannot be encoded.
 func (t Tickets) PDF(made time.Time) ([]byte, error) {
 	doc := newSheet(t.Language, joinNonEmpty(Texts.Text(t.Language, "tickets"), t.Title), made)
 	for i := range t.Tickets {

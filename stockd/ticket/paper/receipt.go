@@ -49,7 +49,7 @@ func (r *Receipt) HTML() ([]byte, error) {
 	return b.Bytes(), nil
 }
 
-// PDF renders the receipt as an A4 document with the creation date made.
+// PDF renders the receipt as an A4 document with the given creation date.
 func (r *Receipt) PDF(made time.Time) ([]byte, error) {
 	title := Texts.Text(r.Language, "receipt")
 	s := newSheet(r.Language, title+" "+r.Order, made)

@@ -59,8 +59,8 @@ func encode(kind Symbology, code string) (s symbol, err error) {
 	return s, nil
 }
 
-// encodeQR uses gozxing, which is three times as fast as the library of encodeAztec. Each buyer's page loads one code
-// per ticket while the sale is still running.
+// encodeQR encodes a ticket code as a QR symbol. It uses gozxing, which is three times as fast as the library that
+// encodeAztec uses. Speed matters because each buyer's page loads one code per ticket while the sale is still running.
 func encodeQR(code string) (symbol, error) {
 	drawn, err := encoder.Encoder_encode(code, decoder.ErrorCorrectionLevel_M, nil)
 	if err != nil {

@@ -20,8 +20,8 @@ const csp = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 's
 var contentTypes = map[string]string{".html": "text/html; charset=utf-8", ".css": "text/css; charset=utf-8",
 	".js": "text/javascript; charset=utf-8"}
 
-// pages lists the routes that serve the single HTML document, so that one sign-in covers them all. Its script selects
-// the view by path.
+// pages lists the routes of the single-page admin app. They all serve the same HTML document, so that one sign-in
+// covers them all. The document's script selects the view by path.
 var pages = []string{"/admin", "/admin/{$}", "/admin/events", "/admin/counter", "/admin/finance", "/admin/keys",
 	"/admin/orders"}
 

@@ -17,8 +17,8 @@ type Status struct {
 	Alarms  []Alarm `json:"alarms"`
 	// Halt is set while sales are halted because the ledger has lost commits. The first alarm then reports it too.
 	Halt *Halt `json:"halt,omitempty"`
-	// Calls lists the first of the outbox calls, to payment providers or the stock, that exhausted their retries.
-	// CallsDead is their total number. POST /admin/outbox/retry requeues them.
+	// Calls lists the first outbox calls (to payment providers or the inventory) that exhausted their retries. CallsDead
+	// is the total number of such calls. POST /admin/outbox/retry requeues them.
 	Calls     []Call   `json:"calls"`
 	CallsDead int64    `json:"calls_dead"`
 	History   []Sample `json:"history"`
@@ -40,12 +40,13 @@ type Room struct {
 	State string `json:"state"`
 	// Owner is the node that owns the room.
 	Owner string `json:"owner,omitempty"`
-	// Waiting is the number of places behind the frontier. Inside is the number of valid passes, at most MaxActive.
+	// Waiting is the number of queue positions that have not yet been reached for admission. Inside is the number of valid
+	// passes, which is at most MaxActive.
 	Waiting   int64 `json:"waiting"`
 	Inside    int64 `json:"inside"`
 	MaxActive int64 `json:"max_active"`
-	// Rate is the target admission rate and Admitted the recent actual rate, both in passes per second. Why names the
-	// factor that determines Rate.
+	// Rate is the target admission rate and Admitted is the recent actual rate, both in passes per second. The Why field
+	// names the factor that determines the target rate.
 	Rate     float64 `json:"rate"`
 	Admitted float64 `json:"admitted"`
 	Why      string  `json:"why,omitempty"`
@@ -92,7 +93,7 @@ type Event struct {
 	Sections []Section `json:"sections"`
 	// Stale is set if some counts are out of date, for example during a partition handover.
 	Stale bool `json:"stale"`
-	// Over is set for past events. They have no Gross and are excluded from the history.
+	// Over is true for past events. They report no gross revenue and are excluded from the history.
 	Over bool `json:"over"`
 }
 

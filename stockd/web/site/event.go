@@ -46,8 +46,9 @@ func (e event) When(l locale.Language) string {
 	return l.When(e.StartsAt.In(zone), e.EndsAt)
 }
 
-// currentSnapshot returns the pages for the cached event. If the event is missing or older than eventTTL, one request
-// reloads it from the API while the others use the cache without waiting. If the reload fails, the cache is kept.
+// currentSnapshot returns the rendered pages for the cached event. If the event is not cached or is older than
+// eventTTL, one request reloads it from the API while concurrent requests use the cache without waiting. If the reload
+// fails, the cache is kept.
 func (s *shop) currentSnapshot(ctx context.Context) *snapshot {
 	if s.cfg.API == "" || !s.refreshMu.TryLock() {
 		return s.latest.Load()

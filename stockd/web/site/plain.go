@@ -88,9 +88,9 @@ func notFoundPage(http.ResponseWriter, *http.Request, locale.Language) plainPage
 	return plainPage{Heading: "plain.missing", Lead: "plain.missing_lead", Missing: true}
 }
 
-// callAPI calls the API on a visitor's behalf, decodes the response and forwards its cookies. The request is a POST
-// with the idempotency key, or a GET if key is empty. It is retried whenever the response has a retry delay, until
-// apiTimeout. The result is nil on success.
+// callAPI calls the API on a visitor's behalf, decodes the response and forwards its cookies. It sends a POST with the
+// given idempotency key, or a GET if the key is empty. It retries for up to apiTimeout while responses specify a retry
+// delay. It returns nil on success.
 func (s *shop) callAPI(w http.ResponseWriter, r *http.Request, path, key, token string, body, into any) *problemDoc {
 	ctx, cancel := context.WithTimeout(r.Context(), apiTimeout)
 	defer cancel()
@@ -173,7 +173,8 @@ func (s *shop) send(ctx context.Context, r *http.Request, path, key, token strin
 	return resp.StatusCode, resp.Header, text, err
 }
 
-// plainHandler returns a handler that limits the request's size, calls step and renders the resulting page.
+// plainHandler returns a handler for one step of the checkout without JavaScript. The handler limits the request's
+// size, calls the step function and renders the resulting page.
 func (s *shop) plainHandler(step func(http.ResponseWriter, *http.Request, locale.Language) plainPage) http.Handler {
 	return http.MaxBytesHandler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		l := pickLanguage(w, r)

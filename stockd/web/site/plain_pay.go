@@ -12,10 +12,11 @@ import (
 )
 
 const (
-	// paidCookieTTL is how long /paid can read an order. The ticket links keep working as long as the order's original
-	// cookie.
+	// paidCookieTTL is the lifetime of the cookie that lets the /paid page read an order. Ticket links use the order's
+	// original cookie, and keep working for as long as that one is valid.
 	paidCookieTTL = 7 * 24 * time.Hour
-	// A buyer often returns before the provider's webhook arrives, so /paid polls the order for up to webhookWait.
+	// webhookWait is how long the /paid page polls the order. A buyer often returns before the payment provider's webhook
+	// arrives.
 	webhookWait       = 5 * time.Second
 	orderPollInterval = 500 * time.Millisecond
 )
@@ -78,7 +79,7 @@ func (s *shop) startPayment(w http.ResponseWriter, r *http.Request, l locale.Lan
 		Total: l.Money(order.Total, order.Currency)}
 }
 
-// readOrder fetches the order in the query string. On failure it returns an error page.
+// readOrder fetches the order whose ID is in the query string. On failure it returns an error page.
 func (s *shop) readOrder(
 	w http.ResponseWriter, r *http.Request, l locale.Language,
 ) (order orderDoc, failed *plainPage) {
@@ -134,7 +135,7 @@ func (s *shop) payOrRelease(w http.ResponseWriter, r *http.Request, l locale.Lan
 	return order.finish(w, r, true)
 }
 
-// finish returns the order's page and, if the order is paid, frees the buyer's slot.
+// finish returns the order's page and, if the order is paid, frees the buyer's waiting room slot.
 func (o *orderDoc) finish(w http.ResponseWriter, r *http.Request, cancelled bool) plainPage {
 	if o.State == "paid" || o.State == "issued" {
 		completeCheckout(w, r, o.ID)
@@ -142,7 +143,8 @@ func (o *orderDoc) finish(w http.ResponseWriter, r *http.Request, cancelled bool
 	return o.page(cancelled)
 }
 
-// page returns the page for the order's state. cancelled is set if the buyer left the provider's page without paying.
+// page returns the page for the order's state. The cancelled parameter is true if the buyer left the provider's page
+// without paying.
 func (o *orderDoc) page(cancelled bool) plainPage {
 	switch payment, _ := o.payment(); o.State {
 	case "paid", "issued":

@@ -65,7 +65,8 @@ type problemDoc struct {
 	} `json:"errors"`
 }
 
-// text returns the translated message for the problem. It uses the same keys as explain in words.js.
+// text returns the translated message for the problem. It uses the same translation keys as the explain function in
+// words.js.
 func (r *problemDoc) text(l locale.Language) string {
 	switch {
 	case r.Position == 1:

@@ -218,8 +218,8 @@ func ring(d int) []module {
 	return all
 }
 
-// fixedMarks returns the modules within the grid's radius that are the same in every Aztec code: the bullseye and, in
-// full-range codes, the reference grid.
+// fixedMarks returns the modules (barcode cells) within the grid's radius that have the same colour in every Aztec
+// code: the bullseye and, in full-range codes, the reference grid.
 func (g *grid) fixedMarks() []mark {
 	var all []mark
 	radius, rings := int(g.radius), 4
@@ -240,7 +240,7 @@ func (g *grid) fixedMarks() []mark {
 	return all
 }
 
-// extendAndRefine grows the grid to the given radius and realigns it with the fixed marks.
+// extendAndRefine grows the grid to the given radius and realigns it with the code's fixed patterns.
 func (g *grid) extendAndRefine(radius int) {
 	g.extend(radius)
 	g.refine(g.fixedMarks())

@@ -68,7 +68,7 @@ func toGray(img image.Image) *image.Gray {
 	return g
 }
 
-// recoverRead calls read and returns "" if it panics, as gozxing does on some images without a code.
+// recoverRead calls a barcode decoder and returns "" if it panics, as gozxing does on some images without a code.
 func recoverRead(read func() string) (text string) {
 	defer func() {
 		if recover() != nil {

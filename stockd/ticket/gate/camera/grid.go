@@ -18,7 +18,7 @@ func (m module) rotated(quarters int) module {
 	return m
 }
 
-// mark is a module whose colour is the same in every code.
+// mark is a module (barcode cell) of a fixed pattern, whose colour is the same in every code.
 type mark struct {
 	module
 
@@ -51,8 +51,9 @@ func (g *grid) dark(m module) bool {
 	return g.black.Get(int(math.Round(p[0])), int(math.Round(p[1])))
 }
 
-// contrast returns the mean luminance of the light marks minus that of the dark marks. It samples four off-centre
-// points per mark, so the result peaks when the grid is exactly aligned.
+// contrast scores the grid's alignment: it returns the mean luminance of the modules that should be light minus that of
+// the modules that should be dark. It samples four off-centre points per module, so the score peaks when the grid is
+// exactly aligned.
 func (g *grid) contrast(marks []mark) float64 {
 	t := g.transform()
 	var sum, count [2]float64 // index 0 for light marks, 1 for dark marks
@@ -123,8 +124,8 @@ func (g *grid) refine(marks []mark) {
 // then moving single corners.
 var refineSteps = [][4]float64{{1, 1, 1, 1}, {1, 0, -1, 0}, {0, 1, 0, -1}, {1}, {0, 1}, {0, 0, 1}, {0, 0, 0, 1}}
 
-// searchCorner moves a corner to the position with the best contrast for the marks in near. It searches up to far
-// modules in each direction, in increments of step.
+// searchCorner moves a corner of the grid to the position that maximises the contrast of the given nearby marks. The
+// far parameter is the search distance in each direction, and step is the increment, both in modules.
 func (g *grid) searchCorner(corner int, near []mark, far, step float64) {
 	size := g.moduleSize()
 	x, y := g.corners[2*corner], g.corners[2*corner+1]
@@ -145,8 +146,8 @@ func (g *grid) moduleSize() float64 {
 	return math.Hypot(g.corners[2]-g.corners[0], g.corners[3]-g.corners[1]) / (2 * g.radius)
 }
 
-// sample returns the modules up to half modules from the centre as a bit matrix, undoing a rotation of turn quarter
-// turns.
+// sample reads the code's modules into a bit matrix. The half parameter is the number of modules on each side of the
+// centre, and turn is the code's rotation in quarter turns, which sample undoes.
 func (g *grid) sample(half, turn int) *gozxing.BitMatrix {
 	bits, err := gozxing.NewSquareBitMatrix(2*half + 1)
 	if err != nil {

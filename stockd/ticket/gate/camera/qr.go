@@ -70,8 +70,8 @@ func fitQRGrid(frame *image.Gray, black *gozxing.BitMatrix, info *detector.Finde
 	return best, side
 }
 
-// fixedQRMarks returns the modules that are the same in every QR code of a version. last is the subset that forms the
-// bottom right alignment pattern.
+// fixedQRMarks returns the modules that have the same colour in every QR code of a version. The second result is the
+// subset that forms the bottom right alignment pattern.
 func fixedQRMarks(version int) (all, last []mark) {
 	n := 17 + 4*version
 	add := func(x, y int, dark bool) {

@@ -25,8 +25,8 @@ func bidiSpans(text []rune, rightToLeft bool) []span {
 	var spans []span
 	for i := range runs.NumRuns() {
 		run := runs.Run(i)
-		// A number after Arabic or Hebrew text belongs to that text, but Latin text after the number does not. Segment
-		// returns both as one left-to-right run, so split it.
+		// A number after Arabic or Hebrew text belongs to that text, but Latin text after the number does not. The Segment
+		// method returns the number and the Latin text as one left-to-right run, so split the run.
 		if end := run.Start + numberPrefixLen(text[run.Start:run.End]); !rightToLeft && i > 0 &&
 			run.IsLeftToRight() && end > run.Start {
 			spans = append(spans, span{run.Start, end, 2})

@@ -52,7 +52,7 @@ type kid struct {
 	page, mark int
 }
 
-// New returns an empty document with the creation date made.
+// New returns an empty document with the given title and creation date.
 func New(title string, made time.Time) *Document {
 	root := &element{tag: "Document"}
 	return &Document{Language: "en", title: title, created: made.UTC(), setter: typesetters.Get().(*typesetter),
@@ -64,7 +64,7 @@ func (d *Document) AddPage() { d.pages = append(d.pages, &page{}) }
 
 func (d *Document) page() *page { return d.pages[len(d.pages)-1] }
 
-// Group calls draw and nests its output in a structure element such as Table or TR.
+// Group calls the draw callback and nests its output in a PDF structure element such as Table or TR.
 func (d *Document) Group(tag string, draw func()) {
 	d.within(&element{tag: tag}, draw)
 }
@@ -77,8 +77,8 @@ func (d *Document) within(e *element, draw func()) {
 	d.current = e.parent
 }
 
-// Mark calls draw and tags its output on the current page as a heading (H1, H2), paragraph (P), table cell (TH, TD) or
-// Figure. alt is a figure's alternative text.
+// Mark calls the draw callback and tags its output on the current page for screen readers, as a heading (H1, H2),
+// paragraph (P), table cell (TH, TD) or Figure. The alt parameter is a figure's alternative text.
 func (d *Document) Mark(tag, alt string, draw func()) {
 	e := &element{tag: tag, alt: alt}
 	d.within(e, func() {
@@ -93,8 +93,8 @@ func (d *Document) Mark(tag, alt string, draw func()) {
 	})
 }
 
-// drawShape writes a graphics operator with operands in millimetres. Outside Mark it is tagged as an artifact, which
-// screen readers skip.
+// drawShape writes a graphics operator with operands in millimetres. Outside a call of [Document.Mark], the shape is
+// tagged as an artifact, which screen readers skip.
 func (d *Document) drawShape(operator string, numbers ...float64) {
 	content := &d.page().content
 	if !d.marked {

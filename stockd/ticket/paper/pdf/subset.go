@@ -51,7 +51,7 @@ func (s *subset) width(id font.GID) int {
 	return int(math.Round(float64(s.face.HorizontalAdvance(id)) * em / float64(s.face.Upem())))
 }
 
-// outlinePoint is a point of a glyph outline. curve is set for an off-curve control point.
+// outlinePoint is a point of a glyph outline. The curve field is true for an off-curve control point.
 type outlinePoint struct {
 	x, y  int16
 	curve bool

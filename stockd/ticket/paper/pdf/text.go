@@ -12,8 +12,8 @@ import (
 type Style struct {
 	Size float64
 	Bold bool
-	// Sentence uses the document's base direction instead of inferring it from the first letter, which may belong to a
-	// name in another script.
+	// Sentence makes the text use the document's base direction. Otherwise the direction is inferred from the first
+	// letter, which may belong to a name in another script.
 	Sentence bool
 }
 

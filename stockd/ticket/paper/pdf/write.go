@@ -24,7 +24,7 @@ func (w *writer) add(object string) int {
 	return n
 }
 
-// stream adds a compressed stream object and returns its number. entries is added to the stream's dictionary.
+// stream adds a compressed stream object with the given extra dictionary entries, and returns its object number.
 func (w *writer) stream(data []byte, entries string) int {
 	var packed bytes.Buffer
 	z := zlib.NewWriter(&packed)
