@@ -129,7 +129,7 @@ func (d *date) readClock(m []string) bool {
 	return true
 }
 
-// time parses a date from column i. For an ambiguous date such as 6/3/2026, the column's other dates determine whether
+// time parses a date from column i. For an ambiguous date such as 6/3/2026, the table's other dates determine whether
 // the day or the month comes first.
 func (t *table) time(i int, text string, zone *time.Location) (at time.Time, why string) {
 	if text == "" {
