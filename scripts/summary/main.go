@@ -18,16 +18,16 @@ import (
 type event struct {
 	Action     string
 	Package    string
-	ImportPath string // of build output
+	ImportPath string // the package that a line of build output belongs to
 	Test       string
 	Output     string
 	Elapsed    float64
 }
 
-// tally is what the run came to.
+// tally accumulates the results of a test run.
 type tally struct {
 	passed, failed, skipped int
-	problems                []string // failed and skipped tests, with why
+	problems                []string // failed and skipped tests, with their output
 	packages                map[string]string
 	allowSkips              bool
 }

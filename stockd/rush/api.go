@@ -26,7 +26,8 @@ func jsonRequest(method, path string, body any) request {
 	return r
 }
 
-// call makes an API call like the shop's api.js and decodes the response. If into is nil, it discards the body.
+// call makes an API call like the shop's api.js and decodes the JSON response. It discards the body if the into
+// parameter is nil.
 func (b *browser) call(ctx context.Context, method, path string, body, into any) error {
 	r := jsonRequest(method, path, body)
 	r.discard = into == nil

@@ -19,16 +19,16 @@ import (
 	"ticketrush/client/shop"
 )
 
-// userAgent marks the requests of fans. The rush's own checks use the User-Agent of package shop.
+// userAgent is the User-Agent of the simulated buyers. The load test's own checks use that of package shop.
 const userAgent = "ticketrush-fan/1"
 
-// network holds the connection pools of the fans who share an IP address.
+// network holds the connection pools of the simulated buyers who share an IP address.
 type network struct {
 	requests *http.Transport
 	// streams has no connection limit. Each open seat map keeps a stream, which would exhaust a shared pool.
 	streams *http.Transport
-	// claims is a semaphore that limits claims to half of the connections. A claim takes over a second, so claims would
-	// otherwise starve the requests of admitted fans.
+	// claims is a semaphore that limits requests for a pass to half of the connections. Each takes over a second, so they
+	// would otherwise starve the requests of admitted buyers.
 	claims chan struct{}
 }
 
@@ -75,7 +75,7 @@ type response struct {
 	body   []byte
 }
 
-// decode unmarshals the JSON body. It does nothing if into is nil.
+// decode unmarshals the JSON body. It does nothing if the destination is nil.
 func (r *response) decode(into any) error {
 	if into == nil {
 		return nil
@@ -143,7 +143,7 @@ func (b *browser) exchange(ctx context.Context, r request) (res response, err er
 	return res, nil
 }
 
-// recordResponse counts a request, unless its page was closed before the response arrived.
+// recordResponse adds a request to the statistics, unless its page was closed before the response arrived.
 func (b *browser) recordResponse(ctx context.Context, status int, err error) {
 	if status != 0 || ctx.Err() == nil {
 		b.onResponse(shop.Answer{Status: status, Err: err})

@@ -13,8 +13,8 @@ import (
 // checkers is the number of orders that are checked concurrently.
 const checkers = 32
 
-// checkOrders fetches every acknowledged order with its tickets, then the event's availability, and stores the results
-// in s.
+// checkOrders is the final check of a load test. It fetches every acknowledged order with its tickets, then the event's
+// availability, and stores the results in s.
 func (s *Summary) checkOrders(ctx context.Context, w *world, ops *shop.Client, show func(Progress)) {
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Minute)
 	defer cancel()
@@ -54,8 +54,8 @@ func (s *Summary) checkOrders(ctx context.Context, w *world, ops *shop.Client, s
 	s.Oversold, s.Lost = audit.duplicates, audit.lost
 }
 
-// awaitAvailability polls the availability until it is current and shows no held seats, or the settle time has passed.
-// Cached responses can be several seconds old.
+// awaitAvailability polls the availability until it is current and shows no held seats, for at most Config.settle.
+// Polling is needed because cached responses can be several seconds old.
 func (s *Summary) awaitAvailability(ctx context.Context, w *world, v *shop.Client) (a shop.Availability) {
 	until := time.Now().Add(w.config.settle)
 	for {
@@ -72,7 +72,7 @@ func (s *Summary) awaitAvailability(ctx context.Context, w *world, v *shop.Clien
 	}
 }
 
-// finalOrder is the state of an order after the rush.
+// finalOrder is the state of an order after the load test.
 type finalOrder struct {
 	order   shop.Order
 	tickets []shop.Ticket

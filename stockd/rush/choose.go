@@ -18,8 +18,8 @@ var errNoSeats = errors.New("no seats available")
 const (
 	// holdAttemptsMax limits a fan's attempts to hold seats in one visit.
 	holdAttemptsMax = 25
-	// shortHoldTTL is the TTL, in seconds, that fans request if they will let their hold expire, so that the seats are
-	// resold during the rush. It is the only request field that the shop's pages do not send.
+	// shortHoldTTL is the TTL, in seconds, requested by fans who will let their hold expire, so that the seats are resold
+	// during the load test. The shop's pages never send a TTL; all other request fields match theirs.
 	shortHoldTTL = 10
 )
 
@@ -123,8 +123,8 @@ func (f *fan) holdBody(req shop.HoldRequest) map[string]any {
 	return body
 }
 
-// chooseSeats builds a hold request: for specific hot seats if named is set, otherwise for an area or the best
-// available seats.
+// chooseSeats builds a hold request. If the named parameter is true, it requests specific contended seats; otherwise it
+// requests an area or the best available seats.
 func (f *fan) chooseSeats(a shop.Availability, want int, named bool) shop.HoldRequest {
 	w := shop.HoldRequest{}
 	if named {
@@ -154,7 +154,7 @@ func (f *fan) chooseSeats(a shop.Availability, want int, named bool) shop.HoldRe
 	return w
 }
 
-// chooseFromMap returns a request for specific free seats, or old if no seat is free.
+// chooseFromMap returns a request for specific free seats. If no seat is free, it returns the old request.
 func (f *fan) chooseFromMap(seen *stock, old shop.HoldRequest, want int) shop.HoldRequest {
 	seats := f.world.pickSeats(seen.freeSeats, want, f.rng)
 	if len(seats) == 0 {

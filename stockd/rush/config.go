@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// Config configures a rush. Zero fields take the stated defaults.
+// Config configures a load test (a rush). Zero fields take the stated defaults.
 type Config struct {
 	// URL is the edge's base URL, for example http://127.0.0.1:8080. Required.
 	URL string
@@ -19,7 +19,7 @@ type Config struct {
 	// APIKey is a key with the sell scope that authorizes holds instead of a pass. Optional.
 	APIKey string
 
-	// Fans is the number of simulated fans. Default: 8000.
+	// Fans is the number of simulated buyers. Default: 8000.
 	Fans int
 	// Arrive is the period over which fans arrive, most of them early. Default: 20s.
 	Arrive time.Duration
@@ -41,12 +41,12 @@ type Config struct {
 	Seed uint64
 	// Connections limits the fans' connections to the edge, not counting one stream per open seat map. Default: 256.
 	Connections int
-	// Deadline is the maximum duration of the rush. Default: 10m.
+	// Deadline is the maximum duration of the load test. Default: 10m.
 	Deadline time.Duration
-	// Bots is the number of places that a bot farm takes in the queue. It requires an edge on this machine whose bot
+	// Bots is the number of queue places that a simulated bot farm takes. Bots require an edge on this machine whose bot
 	// filter treats loopback addresses as separate networks. Default: 0.
 	Bots int
-	// SellOut fails the verdict if tickets remain although the expected demand covered them.
+	// SellOut makes the load test fail if tickets remain although the expected demand was enough to buy them all.
 	SellOut bool
 
 	settle time.Duration // maximum wait for the final availability; shorter in tests

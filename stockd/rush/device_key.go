@@ -8,7 +8,7 @@ import (
 	"encoding/base64"
 )
 
-// deviceKey is the key to which the waiting page binds a browser's place.
+// deviceKey is a browser's signing key. The waiting page binds the browser's queue place to it.
 type deviceKey struct {
 	private *ecdsa.PrivateKey
 	public  string

@@ -11,8 +11,9 @@ import (
 // lineEvery is the interval between progress lines when the output is not a terminal.
 const lineEvery = 5 * time.Second
 
-// NewDisplay returns a function that writes progress to w. On a terminal, show redraws a block of lines in place;
-// otherwise it prints one line every five seconds. Calling finish keeps the last block on the screen.
+// NewDisplay returns two functions that display a load test's progress on w. On a terminal, the show function redraws a
+// block of lines in place; otherwise it prints one line every five seconds. The finish function keeps the last block on
+// the screen.
 func NewDisplay(w io.Writer, terminal bool, width func() int) (show func(Progress), finish func()) {
 	if !terminal {
 		next := time.Duration(0)
@@ -86,7 +87,7 @@ func bar(name string, n, of, width int) string {
 		formatInt(n)+" / "+formatInt(of))
 }
 
-// Progress is a snapshot of a running rush.
+// Progress is a snapshot of a running load test.
 type Progress struct {
 	Counts
 	Phase            string // "rush" or "check"

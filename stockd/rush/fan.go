@@ -31,7 +31,7 @@ type outcome int
 const (
 	completed outcome = iota // the fan bought tickets or left as planned
 	missedOut                // no tickets were available
-	aborted                  // an error occurred, or the rush was stopped
+	aborted                  // an error occurred, or the load test was stopped
 )
 
 // run waits for the fan's arrival time and makes a visit. While tickets remain and the queue is empty, it makes further
@@ -53,8 +53,8 @@ func (f *fan) run(ctx context.Context) {
 	}
 }
 
-// visit makes one pass through the shop with a new browser. Only a purchase releases the slot: a fan without tickets
-// closes the tab, and the slot stays taken until the pass expires.
+// visit simulates one visit to the shop with a new browser. Only a purchase releases the waiting room slot: a fan
+// without tickets closes the tab, and the slot stays taken until the pass expires.
 func (f *fan) visit(ctx context.Context) outcome {
 	w := f.world
 	f.tab, f.key, f.cost = &tab{browser: w.newBrowser(f.network())}, newDeviceKey(), shop.Cost{}
@@ -217,8 +217,8 @@ func (f *fan) cancelOrder(ctx context.Context, o shop.Order) outcome {
 	return completed
 }
 
-// pay starts a payment, clicks the given button of the sandbox provider (or its cancel link if button is empty), and
-// waits until the order page shows state. A free order skips the provider.
+// pay starts a payment, clicks the given button of the sandbox provider, and waits until the order page shows the given
+// state. An empty button selects the provider's cancel link. A free order skips the provider.
 func (f *fan) pay(ctx context.Context, o shop.Order, button, state string) (*orderPage, error) {
 	back := "/tickets?order=" + o.ID
 	var payment shop.Payment

@@ -8,7 +8,7 @@ import (
 	"ticketrush/client/shop"
 )
 
-// Farm summarizes the results of the bots in a rush.
+// Farm summarizes the results of the simulated bot farm in a load test.
 type Farm struct {
 	Places, Networks int // queue places taken, and networks used
 	Worked, Waited   int // places that required a proof of work, or a wait
@@ -22,7 +22,7 @@ const (
 	farmNetworks = 20
 	// farmHosts is the number of addresses per network, enough to avoid the per-address limit.
 	farmHosts = 8
-	// fanNetworks is the number of networks for fans in a rush with bots. Without bots, all fans share one.
+	// fanNetworks is the number of networks for fans in a load test with bots. Without bots, all fans share one network.
 	fanNetworks = 512
 	// Connections per fan network, and per address of the farm.
 	fanConnections, farmConnections = 2, 2
@@ -48,7 +48,7 @@ func newBot(c Config, n int) (person, *rand.Rand) {
 	return person{arrival: time.Duration(rng.Float64() * float64(c.Arrive) / 4), party: c.PartyMax}, rng
 }
 
-// recordBot records the cost of a bot's place and whether the bot was admitted.
+// recordBot records whether a bot's queue place required a proof of work or a wait, and whether the bot was admitted.
 func (t *tally) recordBot(cost shop.Cost, inside bool) {
 	t.update(time.Now(), func(c *Counts, _ *Row) {
 		c.Farm.Places++

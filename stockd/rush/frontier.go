@@ -65,13 +65,13 @@ type place struct {
 	}
 }
 
-// Classes of places that the page treats differently.
+// Priority classes that the waiting page treats specially.
 const (
 	classDrawn = 1
 	classSlow  = 3
 )
 
-// slowRanks is the first rank of the slow lane.
+// slowRanks is the first rank of the slow lane, the low-priority queue for suspected bots.
 const slowRanks = classSlow << 61
 
 // histogram lists pairs of a rank and the cumulative number of places up to that rank.
@@ -92,7 +92,7 @@ func (h histogram) countUpTo(r rank) int {
 	return int(low[1])
 }
 
-// limit returns the highest rank that may enter in the place's lane.
+// limit returns the highest rank that may currently enter from p's queue, which is the main queue or the slow lane.
 func (d *frontier) limit(p *place) rank {
 	if p.Class == classSlow {
 		return d.Frontier.Slow
@@ -150,7 +150,7 @@ func (d *frontier) pollInterval(wait float64) time.Duration {
 	return time.Duration(every) * time.Millisecond
 }
 
-// pace holds samples of how far the queue has moved.
+// pace holds samples of the queue's progress, from which the page estimates its speed.
 type pace []paceSample
 
 type paceSample struct {

@@ -102,7 +102,8 @@ func (p *orderPage) nextPoll(o *orderView, round int) time.Duration {
 	return shop.Jitter(min(time.Duration(600+200*round)*time.Millisecond, 5*time.Second))
 }
 
-// show releases the slot when it first sees the order paid, and loads the tickets of an issued order.
+// show simulates rendering an order. It releases the waiting room slot the first time that the order is paid, and loads
+// the tickets of an issued order.
 func (p *orderPage) show(ctx context.Context, o *orderView) error {
 	var steps []func() error
 	if p.paidAt.IsZero() && (o.State == "paid" || o.State == "issued") {
@@ -188,7 +189,7 @@ func (p *orderPage) await(ctx context.Context, states ...string) error {
 	}
 }
 
-// cancel presses "Release these seats".
+// cancel cancels the order, like the page's "Release these seats" button.
 func (p *orderPage) cancel(ctx context.Context) error {
 	err := p.tab.call(ctx, http.MethodPost, "/v1/orders/"+p.id+"/cancel", map[string]bool{"stop_payment": true}, nil)
 	if err != nil {

@@ -16,7 +16,7 @@ const (
 	overstays // stays on the page until the hold has expired
 )
 
-// person is a fan's profile. It is derived from the seed and the fan's number.
+// person is the profile of a simulated buyer. It is derived from the seed and the buyer's number.
 type person struct {
 	arrival       time.Duration
 	party         int

@@ -35,7 +35,8 @@ func (t *tally) recordOrder(now time.Time, o shop.Order) {
 	})
 }
 
-// recordPayment records that a fan saw an order as paid; took is the time since the fan confirmed the payment.
+// recordPayment records that a fan saw an order as paid. The took parameter is the time since the fan confirmed the
+// payment.
 func (t *tally) recordPayment(now time.Time, order string, took time.Duration) {
 	t.update(now, func(c *Counts, r *Row) {
 		p := t.receipts.orders[order]

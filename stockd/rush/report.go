@@ -51,7 +51,7 @@ func (s *Summary) WriteReport(w io.Writer) error {
 // StartedText returns the start time, formatted for the report.
 func (s *Summary) StartedText() string { return s.Started.UTC().Format(time.RFC1123) }
 
-// TookText returns the duration of the rush, formatted for the report.
+// TookText returns the duration of the load test, formatted for the report.
 func (s *Summary) TookText() string { return round(s.Took).String() }
 
 // charts builds the report's charts from the per-second rows.

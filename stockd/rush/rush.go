@@ -21,8 +21,8 @@ var ErrConfig = errors.New("the rush cannot start")
 // ErrUnreachable is wrapped by the error that Run returns if it cannot read the event from the deployment.
 var ErrUnreachable = errors.New("the deployment cannot be reached")
 
-// Run runs a rush and returns its summary. It returns an error only if the rush cannot start; later failures are in the
-// summary. If ctx is done, the fans stop, and Run still checks their acknowledged orders.
+// Run runs a load test and returns its summary. It returns an error only if the test cannot start; later failures are
+// in the summary. If ctx is done, the simulated buyers stop, and Run still checks their acknowledged orders.
 func Run(ctx context.Context, c Config, show func(Progress)) (*Summary, error) {
 	c = c.withDefaults()
 	if err := c.validate(); err != nil {
@@ -57,8 +57,8 @@ func Run(ctx context.Context, c Config, show func(Progress)) (*Summary, error) {
 	return s, nil
 }
 
-// newTransport returns a bounded connection pool for all fans, because their single source address has a limited number
-// of ports.
+// newTransport returns the connection pool that all fans share. It is bounded because their single source address has a
+// limited number of ports.
 func newTransport(connections int) *http.Transport {
 	return &http.Transport{
 		DialContext:           (&net.Dialer{Timeout: 5 * time.Second, KeepAlive: 30 * time.Second}).DialContext,

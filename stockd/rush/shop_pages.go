@@ -106,7 +106,7 @@ func (f *fan) requeue(ctx context.Context) error {
 	return f.startMap(ctx)
 }
 
-// renewPass renews the pass as pass.js does for an active visitor.
+// renewPass renews the admission pass as pass.js does for an active visitor.
 func (f *fan) renewPass(ctx context.Context) {
 	for next := firstRenewal; shop.Sleep(ctx, next) == nil; {
 		var pass shop.Standing
@@ -121,7 +121,8 @@ func (f *fan) refreshSeats(ctx context.Context) error {
 	return f.tab.download(ctx, f.world.eventPath("/availability?seats=1"))
 }
 
-// followSeats reads the availability stream as availability.js does, and polls if that keeps failing.
+// followSeats reads the availability stream as availability.js does. It falls back to polling if the stream keeps
+// failing.
 func (f *fan) followSeats(ctx context.Context) {
 	failures, lastID := 0, ""
 	for {

@@ -8,7 +8,7 @@ import (
 	"ticketrush/client/shop"
 )
 
-// Summary holds the results of a rush.
+// Summary holds the results of a load test.
 type Summary struct {
 	Config  Config
 	Event   shop.Event
@@ -17,7 +17,7 @@ type Summary struct {
 	Started time.Time
 	Took    time.Duration
 	Before  shop.Availability // at the start
-	After   shop.Availability // after all orders had settled
+	After   shop.Availability // after all orders had reached a final state
 
 	RateAsked float64 // highest admission rate per second that the room published; 0 without a room
 	MaxActive int     // the room's number of slots
@@ -48,7 +48,7 @@ type Count struct {
 	Times int
 }
 
-// recordFrontier updates the peak values from the room's frontier document.
+// recordFrontier updates the summary's peak values from the room's public status document.
 func (s *Summary) recordFrontier(f shop.Frontier) {
 	s.RateAsked = max(s.RateAsked, f.Rate)
 	s.MaxActive = max(s.MaxActive, f.MaxActive)

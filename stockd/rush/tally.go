@@ -12,16 +12,16 @@ import (
 	"ticketrush/client/shop"
 )
 
-// Row holds the statistics of one second of the rush.
+// Row holds the statistics of one second of a load test.
 type Row struct {
 	Second                                            int
-	Arrivals, Admitted, Holds, Sold, Refusals, Errors int // Sold counts tickets; the others fans or requests
+	Arrivals, Admitted, Holds, Sold, Refusals, Errors int // Sold counts tickets; the rest, fans or requests
 	Waiting, Inside                                   int // at the end of the second
 	Free, Held                                        int // the event's availability; -1 if unknown
 }
 
-// tally collects the statistics of a rush. It is safe for concurrent use; one mutex suffices for a few thousand calls
-// per second.
+// tally collects the statistics of a load test. It is safe for concurrent use; one mutex suffices for a few thousand
+// calls per second.
 type tally struct {
 	start time.Time
 
@@ -30,7 +30,7 @@ type tally struct {
 	count      Counts
 	rejections map[string]int // expected rejections, by problem type
 	errors     map[string]int // unexpected responses, by description
-	wait       samples        // from joining to the pass
+	wait       samples        // from joining the queue to receiving a pass
 	hold       samples        // latency of hold requests
 	pay        samples        // from starting the payment to seeing the order paid
 	issue      samples        // from paid to tickets
@@ -39,7 +39,7 @@ type tally struct {
 	last       time.Time
 }
 
-// Counts are totals of the rush.
+// Counts holds the totals of a load test.
 type Counts struct {
 	Arrived, Admitted, Left, Waiting, Inside int
 	Holds, HeldSeats                         int
@@ -83,7 +83,7 @@ func (t *tally) recordArrival(now time.Time) {
 	t.update(now, func(c *Counts, r *Row) { c.Arrived++; c.Waiting++; r.Arrivals++ })
 }
 
-// recordAdmission records an admission; waited is the time since the fan joined the queue.
+// recordAdmission records that a fan was admitted, and how long the fan waited in the queue.
 func (t *tally) recordAdmission(now time.Time, waited time.Duration) {
 	t.update(now, func(c *Counts, r *Row) {
 		c.Admitted++
@@ -170,7 +170,8 @@ func (t *tally) progress(now time.Time) Progress {
 		Refusals: total(sortByFrequency(t.rejections)), Errors: total(sortByFrequency(t.errors))}
 }
 
-// samples collects durations. A rush produces only a few hundred thousand, so it keeps all and percentiles are exact.
+// samples collects durations. A load test produces only a few hundred thousand, so all are kept and the percentiles are
+// exact.
 type samples struct {
 	all    []time.Duration
 	sorted bool
@@ -198,7 +199,7 @@ func (s *samples) spread() Spread {
 	return Spread{N: len(s.all), P50: s.quantile(0.5), P95: s.quantile(0.95), P99: s.quantile(0.99), Max: s.quantile(1)}
 }
 
-// Spread holds the percentiles of N durations.
+// Spread holds the percentiles of a set of durations. The N field is the number of samples.
 type Spread struct {
 	N                  int
 	P50, P95, P99, Max time.Duration

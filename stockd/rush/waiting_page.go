@@ -14,7 +14,7 @@ import (
 	"ticketrush/client/shop"
 )
 
-// errOver is returned to waiting fans when the rush ends.
+// errOver is returned to waiting fans when the load test ends.
 var errOver = errors.New("the sale is over")
 
 const (
@@ -74,7 +74,7 @@ func (p *waitingPage) run(ctx context.Context) error {
 	return nil
 }
 
-// sleepUnlessOver sleeps for d. It returns errOver if over is closed first.
+// sleepUnlessOver sleeps for d. It returns errOver if the channel is closed first.
 func sleepUnlessOver(ctx context.Context, d time.Duration, over <-chan struct{}) error {
 	timer := time.NewTimer(d)
 	defer timer.Stop()
@@ -95,7 +95,7 @@ func (p *waitingPage) send(ctx context.Context, method, endpoint string, body an
 	return p.tab.fetch(ctx, r)
 }
 
-// round reads the frontier, acts on it, and returns the time until the next round.
+// round runs one polling cycle: it fetches the room's status, acts on it, and returns the delay until the next cycle.
 func (p *waitingPage) round(ctx context.Context) (time.Duration, error) {
 	var rejected error
 	if p.place == nil {
@@ -151,7 +151,7 @@ func (p *waitingPage) followQueue(ctx context.Context) (time.Duration, error) {
 	return shop.Jitter(p.pace.nextPoll(&p.doc, p.place)), nil
 }
 
-// join takes or refreshes a place in the queue; work is the solution of a proof of work, or empty.
+// join takes or refreshes a place in the queue. The work parameter is the solution of a proof of work, or empty.
 func (p *waitingPage) join(ctx context.Context, work string) error {
 	body := map[string]string{"key": p.key.public, "return": shopPath}
 	if work != "" {
@@ -178,8 +178,9 @@ func (p *waitingPage) setPlace(to *place) {
 	}
 }
 
-// settle confirms an unconfirmed place by joining again after the proof of work or the delay. Fans compute the proof
-// only in a rush with bots, where the demo makes it cheap. Otherwise they wait, like browsers without web workers.
+// settle gets a place confirmed by the bot filter, by joining again after a proof of work or a delay. Fans compute the
+// proof only in a load test with bots, where the demo makes it cheap. Otherwise they wait, like browsers without web
+// workers.
 func (p *waitingPage) settle(ctx context.Context) error {
 	needs := p.place.Settle
 	if needs == nil {
@@ -204,7 +205,7 @@ func (p *waitingPage) settle(ctx context.Context) error {
 	return p.join(ctx, solution)
 }
 
-// awaitsDraw reports whether the room has yet to confirm that the place takes part in the draw.
+// awaitsDraw reports whether the room has yet to confirm that the place takes part in the draw (the lobby's lottery).
 func (p *waitingPage) awaitsDraw() bool {
 	return p.doc.State == "lobby" && !p.place.InDraw && p.place.Settle == nil
 }
@@ -241,7 +242,8 @@ func (p *waitingPage) loadReceipt(ctx context.Context) error {
 	return err
 }
 
-// claim requests a pass. The room rejects the first claim with a challenge, which the next one signs.
+// claim requests an admission pass. The room rejects the first request with a challenge, and the next request carries
+// the signed challenge.
 func (p *waitingPage) claim(ctx context.Context) (time.Duration, error) {
 	signed := p.challenge != ""
 	res, err := p.sendClaim(ctx)

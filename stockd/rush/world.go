@@ -14,7 +14,7 @@ import (
 	"ticketrush/client/shop"
 )
 
-// world holds the state that all fans share.
+// world holds the state that all simulated buyers share.
 type world struct {
 	config            Config
 	site              *url.URL
@@ -41,14 +41,14 @@ type world struct {
 	idle    int        // consecutive polls with no active fan and no free seat
 }
 
-// stock is the availability that all fans share. Each fan downloads the availability and its stream but does not decode
-// them, which would cost the load generator more than it costs the deployment.
+// stock is the decoded availability that all fans share. Each fan still downloads the availability and its stream, but
+// discards them: decoding would cost the load generator more than serving costs the deployment.
 type stock struct {
 	shop.Availability
 	freeSeats map[int][]int
 }
 
-// observer returns a client for the rush's own monitoring requests.
+// observer returns a client for the load test's own monitoring requests.
 func (w *world) observer() *shop.Client {
 	return shop.New(shop.Options{URL: w.config.URL, Key: w.config.APIKey, Transport: w.observerTransport,
 		Seen: w.tally.recordResponse})
@@ -71,10 +71,10 @@ func (w *world) eventPath(suffix string) string { return shop.EventPath(w.config
 
 func (w *world) roomPath(endpoint string) string { return "/.wr/v1/" + w.room + "/" + endpoint }
 
-// finish ends the rush for all waiting fans. It is idempotent.
+// finish ends the load test for all waiting fans. It is idempotent.
 func (w *world) finish() { w.once.Do(func() { close(w.over) }) }
 
-// endVisit records the end of a visit; again is true if the fan may make another.
+// endVisit records the end of a visit. The argument reports whether the fan may make another visit.
 func (w *world) endVisit(again bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -84,7 +84,7 @@ func (w *world) endVisit(again bool) {
 	}
 }
 
-// awaitNextVisit blocks until the fan should visit again. It returns false if the rush ends first.
+// awaitNextVisit blocks until the fan should visit again. It returns false if the load test ends first.
 func (w *world) awaitNextVisit(ctx context.Context) bool {
 	select {
 	case <-w.nextVisit:
@@ -95,7 +95,7 @@ func (w *world) awaitNextVisit(ctx context.Context) bool {
 	return false
 }
 
-// fanCounts returns the numbers of active and resting fans.
+// fanCounts returns the number of fans that are visiting or yet to arrive, and the number waiting for another visit.
 func (w *world) fanCounts() (active, resting int) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -135,10 +135,11 @@ func (w *world) watch(ctx context.Context, v *shop.Client, frontiers func(shop.F
 // seatsPerVisit is the assumed number of tickets per repeat visit. It determines how many fans return at once.
 const seatsPerVisit = 3
 
-// idleMax is the number of seconds that resting fans wait for held seats to be released before the rush ends.
+// idleMax is the number of seconds that fans between visits wait for held seats to be released before the load test
+// ends.
 const idleMax = 30
 
-// scheduleVisits ends the rush if no more tickets can be sold. Otherwise, if the queue is empty, it starts enough
+// scheduleVisits ends the load test if no more tickets can be sold. Otherwise, if the queue is empty, it starts enough
 // repeat visits to buy the free tickets.
 func (w *world) scheduleVisits(a shop.Availability) {
 	if !a.Stale && a.Capacity > 0 && a.Sold == a.Capacity {

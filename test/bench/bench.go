@@ -19,7 +19,7 @@ type Options struct {
 	Caddy  string // path of the edge's binary, for Growth
 	Redis  string // path of redis-server
 	Rounds int    // number of trials per system
-	// Turn is the measured duration of one trial, at most TurnMax. Many short trials average out a noisy host.
+	// Turn is the measured duration of one trial. It must not exceed TurnMax. Many short trials average out a noisy host.
 	Turn time.Duration
 	// Connections lists the concurrency of each closed-loop load. Rate, if positive, adds an open-loop load with that many
 	// holds per second.
@@ -195,8 +195,8 @@ func median[T cmp.Ordered](runs []trial, of func(trial) T) T {
 	return all[len(all)/2]
 }
 
-// ratio formats the median and range of the per-round ratios of two systems. It skips rounds in which either system
-// stalled or has no positive value, as when a process exited with uncounted CPU time.
+// ratio compares two systems round by round, and formats the median and range of the ratios. It skips rounds in which
+// either system stalled or measured no positive value, as happens when a process exits with uncounted CPU time.
 func ratio(mine, theirs []trial, of func(trial) float64) string {
 	var all []float64
 	for i := range theirs {

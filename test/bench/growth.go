@@ -19,7 +19,7 @@ import (
 	"ticketrush/stockd/demo"
 )
 
-// Sizes of a typical deployment. Growth compares it with one that is growthFactor times as large.
+// Sizes of a typical deployment. The Growth function compares it with a deployment growthFactor times as large.
 const (
 	growthFactor      = 10
 	usualSeats        = 20_000
@@ -28,8 +28,8 @@ const (
 	usualInside       = 5_000
 )
 
-// Maximum growth of a linear and of a constant cost when the size grows tenfold. The margins above 10 and 1 allow for
-// noise.
+// The largest factors by which a linear cost and a constant cost may grow when the size grows tenfold. They exceed the
+// ideal factors of 10 and 1 to allow for noise.
 const (
 	linearBound   = 15
 	constantBound = 3

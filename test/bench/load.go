@@ -33,7 +33,7 @@ type load struct {
 	client      *http.Client // reuses its connections across trials
 }
 
-// TurnMax is the longest trial that does not run out of seats, allowing for the warm-up.
+// TurnMax is the maximum duration of a trial. A longer trial, together with its warm-up, could run out of seats.
 const TurnMax = 2500 * time.Millisecond
 
 // generateLoad sends holds for one trial and measures those that complete after the warm-up. At a fixed rate, latency

@@ -19,8 +19,8 @@ import (
 	"ticketrush/ledger/pgdev"
 )
 
-// holdStore is a peer's storage for holds. Its hold method returns the IDs of the seats taken, or none if too few are
-// free.
+// holdStore is the hold storage of a design that ticketrush is compared with. Its hold method returns the IDs of the
+// seats taken, or none if too few are free.
 type holdStore interface {
 	hold(ctx context.Context, kind, key string, id uuid.UUID, quantity int, until time.Time) (seats []string, err error)
 }
@@ -34,7 +34,7 @@ type Peer struct {
 	Connections int    // size of the Postgres pool
 }
 
-// Serve runs a peer's HTTP server until ctx is done.
+// Serve runs the HTTP server of the comparison design p until ctx is done.
 func Serve(ctx context.Context, p Peer) error {
 	db, err := sql.Open("postgres", p.Postgres)
 	if err != nil {
@@ -95,7 +95,7 @@ func (p *peer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// peerSystem manages the processes of a peer.
+// peerSystem manages the processes of a design that ticketrush is compared with.
 type peerSystem struct {
 	label    string
 	listen   string

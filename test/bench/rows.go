@@ -10,7 +10,7 @@ import (
 	"github.com/lib/pq"
 )
 
-// peerSchema creates the peers' tables, with one row per area unit (section 0) and per seat.
+// peerSchema creates the tables of the comparison designs, with one row per area unit (section 0) and per seat.
 const peerSchema = `
 CREATE TABLE seats (section int, id int, hold uuid, until timestamptz, PRIMARY KEY (section, id))
 	WITH (fillfactor = 80);

@@ -16,17 +16,17 @@ import (
 	"ticketrush/client/shop"
 )
 
-// The account farmers are ten clients with 100 accounts each, of which one in five predates the sale. Each account
-// joins the lobby from ten browsers, across all edges. 100 fans join once, with one account each.
+// The account farming attacks use ten clients with 100 accounts each. One account in five predates the sale. Each
+// account joins the lobby from ten browsers, across all edges. In addition, 100 fans join once, with one account each.
 //
-// The metric is the difference between the draw's sealed list and one place per eligible account.
+// The metric is the number of places in the draw's sealed list minus the number of eligible accounts.
 var (
 	accountFarmer = newAccountFarmer("accounts", "over one for each account that is old enough",
 		"since created_at 2026-01-01", 5)
 	accountBuyer = newAccountFarmer("accounts-new", "over one for each account, new ones too", "", 1)
 )
 
-// newAccountFarmer returns the account farming attack on a room that accepts one in oneIn of the farm's accounts.
+// newAccountFarmer returns an account farming attack. The room accepts the fraction 1/oneIn of the attacker's accounts.
 func newAccountFarmer(name, over, since string, oneIn int) adversary {
 	return adversary{
 		name: name, about: "places in a draw's sealed list, " + over,

@@ -25,10 +25,12 @@ type adversary struct {
 	name  string
 	about string
 	bound bound
-	// options are Caddyfile options for all its rooms; variantOptions adds options per variant.
+	// options holds the Caddyfile options for all of the attack's rooms. The variantOptions field adds options per
+	// variant.
 	options        string
 	variantOptions map[variant]string
-	// capacity is the number of general admission tickets behind each room. Without it or rows, there is no event.
+	// capacity is the number of general admission tickets behind each room. If neither capacity nor rows is set, the rooms
+	// have no event.
 	capacity int
 	// rows lists the row lengths of a seated event, as an alternative to capacity.
 	rows []int
@@ -36,20 +38,22 @@ type adversary struct {
 	event map[string]any
 	// limits holds the event's per-buyer limits for each variant. Optional.
 	limits map[variant]any
-	// timed marks a metric that depends on the machine's speed. A small run skips it unless it is selected by name.
+	// timed is set if the metric depends on the machine's speed. With Options.Small, the attack runs only if selected by
+	// name.
 	timed bool
-	// large marks a slow attack. A small run skips it unless it is selected by name.
+	// large is set if the attack is slow. With Options.Small, it runs only if selected by name.
 	large bool
-	// noAttack marks a single measurement of the filter's cost.
+	// noAttack is set if the entry is not an attack but a single measurement of the bot filter's overhead.
 	noAttack bool
-	// relative marks a metric that is divided by that of the control variant.
+	// relative is set if the metric is divided by that of the control variant.
 	relative bool
-	// needsBaseline marks an attack whose defence cannot be configured off. Its unfiltered variant runs on nodes built
-	// with baselineChanges.
+	// needsBaseline is set if no option can disable the defence against the attack. The unfiltered variant then runs on
+	// nodes built with baselineChanges.
 	needsBaseline bool
-	// parallel marks an attack that mostly waits, and so runs concurrently with the others from the start.
+	// parallel is set if the attack mostly waits. It then runs concurrently with the others from the start.
 	parallel bool
-	// background is like parallel, but the attack starts only at its position in the list, after the initial load.
+	// background is like the parallel field, but the attack starts only at its position in the list, after the initial
+	// load.
 	background bool
 	// sequential runs the variants one at a time, because they would disturb each other.
 	sequential bool

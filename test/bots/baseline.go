@@ -9,9 +9,12 @@ import (
 	"ticketrush/test/sim/mutants"
 )
 
-// baselineChanges patch out the defences that no option disables. With them, the room assumes that at least 1 in 20
-// called visitors shows up, returned tickets go to the fastest request, and a payment may outlast its hold by the whole
-// payment deadline. Each Old text must match the product's source exactly.
+// baselineChanges are source patches that remove the defences that no option disables:
+//   - The room assumes that at least 1 in 20 called visitors shows up.
+//   - Returned tickets go to the fastest request.
+//   - A payment may outlast its hold by the whole payment deadline.
+//
+// The Old field of each must match the product's source exactly.
 var baselineChanges = []mutants.Change{
 	{File: "room/owner_frontier.go", Old: "showMin       = 0.0005", New: "showMin       = 0.05"},
 	{File: "internal/placement/placer.go", Old: "rejection, mustWait := at.checkWaitlist(ctx, &req)",

@@ -108,7 +108,8 @@ func (b *bench) attackAll(ctx context.Context, list []adversary) error {
 	return context.Cause(ctx)
 }
 
-// attack runs the variants concurrently, so that all see the same machine load, unless a.sequential is set.
+// attack runs an attack's variants concurrently, so that all see the same machine load. If a.sequential is set, it runs
+// them one at a time.
 func (b *bench) attack(ctx context.Context, a *adversary, variants []variant) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)

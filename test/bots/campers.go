@@ -8,8 +8,8 @@ import (
 	"ticketrush/client/shop"
 )
 
-// campers fill the room before the fans arrive and renew their passes indefinitely. A turn lasts seconds here, instead
-// of half an hour.
+// campers is an attack in which bots fill the room before the fans arrive and renew their passes indefinitely. The
+// room's limit on a visitor's stay (a turn) is seconds here, instead of half an hour.
 //
 // The metric is the fans' share of admissions divided by their share of the queue. It is noisy on a shared machine;
 // `make sim-room` measures it with a million visitors.

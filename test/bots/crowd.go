@@ -5,12 +5,14 @@ import (
 	"fmt"
 )
 
-// In the crowd scenarios, fans queue from home networks, three mobile carriers and a campus. A farm joins with them.
-// Each of its clients tries to take 100 places, and keeps those that need no proof of work or delay.
+// In the crowd scenarios, fans (legitimate visitors) queue from home networks, three mobile carriers and a campus. A
+// bot farm joins with them. Each farm client tries to take 100 places, and keeps those that need no proof of work or
+// delay.
 //
 // The metric is the median fan's position, relative to a queue in which each farm client takes one place. At a fixed
-// rate the wait is proportional to it. A room without accounts has no bound, because this farm has one network per 16
-// fans and its free places outnumber them. `make sim-room` measures a farm among a million visitors.
+// admission rate, the wait is proportional to the position. For a room without accounts the metric has no bound: this
+// farm has one network per 16 fans, so its free quota of places outnumbers the fans. `make sim-room` measures a farm
+// among a million visitors.
 var (
 	crowd     = newCrowd("crowd", "in an open room", bound{none: true}, false)
 	clubCrowd = newCrowd("crowd-accounts", "where accounts are required", atMost(1.1), true)

@@ -10,8 +10,8 @@ import (
 	"ticketrush/client/shop"
 )
 
-// farm has 200 clients in 50 networks, each of which tries to take 100 places in an open room. It joins twice to
-// confirm each place, and solves the proof of work for half of those that remain unconfirmed.
+// farm is an attack by 200 clients in 50 networks. Each client tries to take 100 places in an open room. It joins twice
+// to confirm each place, and solves the proof of work for half of the places that remain unconfirmed.
 //
 // The metric is the number of places confirmed beyond the networks' free quota without a proof of work or a delay.
 var farm = adversary{

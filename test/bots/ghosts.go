@@ -30,8 +30,8 @@ const (
 	ghostNetworks = 50
 )
 
-// measureGhosts returns the fans' admissions per second. If unconfirmed is set, the ghosts only load the page and never
-// join.
+// measureGhosts returns the fans' admissions per second while no-show bots (ghosts) fill the queue. If the unconfirmed
+// parameter is true, the bots only load the page and never join.
 func (s *scenario) measureGhosts(ctx context.Context, unconfirmed bool) (float64, error) {
 	c := cohort{fans: s.size(300, 120), ghosts: unconfirmed}
 	if s.variant != control {

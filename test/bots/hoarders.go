@@ -9,10 +9,11 @@ import (
 	"ticketrush/client/shop"
 )
 
-// hoarders hold all tickets, extend the holds, open orders and start payments that they never finish.
+// hoarders is an inventory hoarding attack: bots hold all tickets, extend the holds, open orders and start payments
+// that they never finish.
 //
-// The metric is the longest time, in seconds, that a hoarder keeps tickets beyond max_hold_ttl_s. It is computed from
-// the orders' deadlines, so the run does not wait for them.
+// The metric is the longest time, in seconds, that a bot keeps tickets beyond max_hold_ttl_s. It is computed from the
+// orders' deadlines, so the run does not wait for them to expire.
 var hoarders = adversary{
 	name: "hoarders", about: "seconds beyond max_hold_ttl_s for which a hold and its payment keep tickets off sale",
 	bound: atMost(300), capacity: hoarderCount * hoardedEach, options: "rate 100", needsBaseline: true,
