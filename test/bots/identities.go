@@ -45,8 +45,8 @@ const (
 	optionalAccounts = "accounts {folder}/" + accountKeys
 )
 
-// switchIdentities requests every ticket with one pass, using the account token and buyer that identity returns. It
-// returns the number of tickets held.
+// switchIdentities tries to hold every ticket with one pass. The identity callback supplies the account token and buyer
+// of each request. The result is the number of tickets held.
 func (s *scenario) switchIdentities(ctx context.Context, identity func(i int) (string, any)) (float64, error) {
 	ctx, cancel := context.WithTimeout(ctx, scenarioTimeout)
 	defer cancel()

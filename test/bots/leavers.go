@@ -13,7 +13,8 @@ import (
 	"ticketrush/client/shop"
 )
 
-// leavers claim a pass when called, release it immediately, and replay their original place token to claim another.
+// leavers is an attack in which bots claim a pass when called, release it immediately, and replay their original place
+// token to claim another.
 //
 // The metric is the fans' share of the passes up to the last fan's rank, divided by their share of the free places. A
 // bot's repeat pass counts only while some fan has not been called. Later passes use capacity that no fan needs, and
@@ -56,7 +57,8 @@ type leaverRun struct {
 	*scenario
 	last       uint64       // the last fan's rank
 	fans, bots atomic.Int64 // first passes
-	// Without the filter the later fans are never admitted, so stop ends that run after enough repeat passes.
+	// enough is the number of repeat passes after which the stop function ends the run. Without the filter, the later fans
+	// are never admitted, so the run would not end otherwise.
 	enough int
 	stop   func()
 
@@ -64,7 +66,8 @@ type leaverRun struct {
 	further []time.Time // times at which bots received repeat passes
 }
 
-// fan claims a pass and leaves. It retries after errors, which occur on an overloaded machine.
+// fan simulates a legitimate visitor who claims a pass and leaves. It retries after errors, which occur on an
+// overloaded machine.
 func (l *leaverRun) fan(ctx context.Context, fan place) {
 	for ctx.Err() == nil {
 		err := l.enter(ctx, fan.Client)
@@ -79,8 +82,8 @@ func (l *leaverRun) fan(ctx context.Context, fan place) {
 	}
 }
 
-// bot claims passes with its original token until the room moves its place behind the last fan. It retries after
-// errors.
+// bot repeatedly claims passes with its original place token, until the room requeues it behind the last fan. It
+// retries after errors.
 func (l *leaverRun) bot(ctx context.Context, bot place) {
 	token := map[string]string{"Authorization": "WaitingRoom " + bot.token}
 	for previous := ""; ; {

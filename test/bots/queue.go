@@ -18,12 +18,12 @@ import (
 // cohort describes fans and bots that join the queue interleaved.
 type cohort struct {
 	fans, bots int
-	// homes lists the fans' networks. Default: one per fan.
+	// homes lists the networks that the fans connect from. Default: one per fan.
 	homes []network
 	farm  []network
 	// fanAccount and botAccount return the account token of the i-th fan or bot. Optional.
 	fanAccount, botAccount func(i int) string
-	// ghosts makes the bots load the waiting page without joining.
+	// ghosts, if set, makes the bots load the waiting page without joining the queue.
 	ghosts bool
 }
 
@@ -108,8 +108,8 @@ func (s *scenario) awaitPause(ctx context.Context, edge int) error {
 	}
 }
 
-// resume resumes the room and calls fan or bot concurrently for each place, until all fans finish or the timeout
-// expires. If bot is nil, the bots never claim their places.
+// resume unpauses the room and calls the fan or bot callback concurrently for each place, until all fans finish or the
+// timeout expires. If the bot callback is nil, the bots never claim a pass.
 func (s *scenario) resume(
 	ctx context.Context, l joinedCohort, timeout time.Duration, fan, bot func(context.Context, place),
 ) error {
@@ -133,8 +133,8 @@ func (s *scenario) resume(
 	return nil
 }
 
-// admissionTimes queues a cohort whose fans leave as soon as they are admitted. It returns their admission times,
-// sorted and relative to the room's resumption.
+// admissionTimes queues a cohort whose fans leave as soon as they are admitted. It returns their sorted admission
+// times, measured from when the room is unpaused.
 func (s *scenario) admissionTimes(
 	ctx context.Context, c cohort, timeout time.Duration,
 ) (times []time.Duration, err error) {

@@ -8,8 +8,9 @@ import (
 	"ticketrush/client/shop"
 )
 
-// replayer obtains confirmed places and one proof-of-work solution, and replays them thousands of times at every edge.
-// It resends the cookies unchanged, and submits the solution for new places from a network with no free quota left.
+// replayer is a replay attack. It obtains confirmed places and one proof-of-work solution, and replays them thousands
+// of times at every edge. It resends the cookies unchanged, and submits the solution for new places from a network with
+// no free quota left.
 //
 // The metric is the number of places that the replays add to the queue.
 var replayer = adversary{

@@ -6,20 +6,20 @@ import (
 	"slices"
 )
 
-// Line is the result of one adversary.
+// Line is one row of the report: the result of one attack.
 type Line struct {
 	Name, About    string
-	Measured, Open float64 // the metric with and without the filter; Open is NaN if there is no attack
+	Measured, Open float64 // the metric with and without the filter; the latter is NaN without an attack
 	Bound          string
-	Holds          bool // Measured is within the bound
-	Harms          bool // Open violates the bound, or no comparison applies
+	Holds          bool // the Measured field is within the bound
+	Harms          bool // the Open field violates the bound, or no comparison applies
 }
 
 // Report holds the results of all adversaries.
 type Report struct{ Lines []Line }
 
-// OK reports whether every metric is within its bound with the filter and violates it without. An attack that is
-// harmless without the filter proves nothing.
+// OK reports whether every metric is within its bound with the bot filter and violates the bound without the filter. An
+// attack that is harmless without the filter proves nothing.
 func (r *Report) OK() bool {
 	return len(r.Lines) > 0 && !slices.ContainsFunc(r.Lines, func(l Line) bool { return !l.Holds || !l.Harms })
 }

@@ -28,7 +28,7 @@ type scenario struct {
 	room    string // also the event's slug
 }
 
-// size returns small if Options.Small is set, and full otherwise.
+// size returns its second argument if Options.Small is set, and its first otherwise.
 func (b *bench) size(full, small int) int {
 	if b.options.Small {
 		return small
@@ -61,8 +61,8 @@ func (b *bench) subnets(n int) (list []network) {
 	return list
 }
 
-// hosts returns n addresses in one new network. subnetHosts of them have as many connections as a single-address
-// network.
+// hosts returns n addresses in one new network. The connection limit is divided so that subnetHosts addresses together
+// get as many connections as a single-address network.
 func (b *bench) hosts(n int) (list []network) {
 	number := int(b.networks.Add(1))
 	for host := range n {
@@ -91,7 +91,8 @@ func (s *scenario) startQueue(ctx context.Context) error {
 	return errors.Join(err, shop.Sleep(ctx, 2*time.Second)) // until all edges have synced
 }
 
-// spread calls f for 0 to n-1 at even intervals, each in its own goroutine, and waits for all.
+// spread calls f(0) to f(n-1) at even intervals over the given duration, each in its own goroutine. It waits for all
+// calls to return.
 func spread(ctx context.Context, n int, over time.Duration, f func(i int)) {
 	var all sync.WaitGroup
 	begin := time.Now()

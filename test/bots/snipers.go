@@ -13,12 +13,12 @@ import (
 	"ticketrush/client/shop"
 )
 
-// Snipers compete for returned tickets. They arrive last and retry 20 times a second at every edge, while the earlier
-// fans obey the retry delay in the responses. One hold per fan is then released, one at a time. The pair snipers want
-// adjacent seats while single seats remain free.
+// Snipers are bots that compete for returned tickets. They arrive last and retry 20 times a second at every edge, while
+// the earlier fans obey the retry delay in the responses. The scenario then releases as many holds as there are fans,
+// one at a time. In the pair scenario, snipers request adjacent seats while single seats remain free.
 //
-// The metric is the number of released holds that the snipers get. The simulator checks the order with thousands of
-// visitors.
+// The metric is the number of released holds that the snipers get. The simulator checks the waitlist's order with
+// thousands of visitors.
 var (
 	snipers = adversary{
 		name: "snipers", about: "returned tickets that go to programs which retry all the time, past earlier fans",
@@ -48,8 +48,9 @@ const (
 // pairsAndSingles returns row lengths: one row of two seats per released hold, and two rows of one seat.
 func pairsAndSingles() []int { return append(slices.Repeat([]int{2}, releasedHolds), 1, 1) }
 
-// snipe holds the tickets that held describes, and releases them one by one while fans and snipers request want. It
-// returns the number of holds that the snipers got.
+// snipe takes tickets off sale with the hold requests that the held callback returns. It then releases those holds one
+// by one, while fans and snipers keep sending the request in the want parameter. It returns the number of holds that
+// the snipers got.
 func (s *scenario) snipe(ctx context.Context, want shop.HoldRequest, held func(i int) shop.HoldRequest) (float64,
 	error) {
 	ctx, cancel := context.WithTimeout(ctx, scenarioTimeout)

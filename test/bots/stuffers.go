@@ -6,9 +6,10 @@ import (
 	"golang.org/x/sync/errgroup"
 )
 
-// stuffers join a lobby thousands of times from a few networks, to get more entries in the draw.
+// stuffers is a lottery stuffing attack: bots join a lobby thousands of times from a few networks, to get more entries
+// in the draw.
 //
-// The metric is the number of places in the draw beyond the networks' free quota. The stuffers solve no proof of work.
+// The metric is the number of places in the draw beyond the networks' free quota. The bots solve no proof of work.
 var stuffers = adversary{
 	name: "stuffers", about: "places in a draw's sealed list, over the free ones of the networks that join all at once",
 	bound: atMost(0), parallel: true, options: "opens {opens}",

@@ -13,12 +13,12 @@ import (
 	"ticketrush/client/shop"
 )
 
-// These stuffers join a lobby of 1,000 fans 1,000 times from one address, across all edges. patientStuffer retries each
-// join after the announced delay. solvingStuffer also solves each proof of work, which is 100 times cheaper here than
-// by default, as if it had 200 cores.
+// These lottery stuffing attacks join a lobby 1,000 times from one address, across all edges, and compete with 1,000
+// fans. patientStuffer retries each join after the announced delay. solvingStuffer also solves each proof of work. The
+// proof is 100 times cheaper here than by default, which simulates an attacker with 200 cores.
 //
-// The metric is the stuffer's expected number of places among the first 1,000, computed from the lobby's size. The
-// lobby stays open for an hour, so that all fans can join on a slow machine; the stuffer stops after two minutes.
+// The metric is the attacker's expected number of places among the first 1,000, computed from the lobby's size. The
+// lobby stays open for an hour, so that all fans can join on a slow machine; the attacker stops after two minutes.
 var (
 	patientStuffer = newStuffer("patient", "waits", false)
 	solvingStuffer = newStuffer("solver", "solves and waits", true)
@@ -57,7 +57,7 @@ func newStuffer(name, how string, solves bool) adversary {
 	}
 }
 
-// fillLobby has lobbyFans fans join the lobby.
+// fillLobby adds lobbyFans legitimate visitors to the lobby.
 func (s *scenario) fillLobby(ctx context.Context) error {
 	homes := s.networksOf(lobbyFans / 10)
 	var fans errgroup.Group

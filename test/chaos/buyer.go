@@ -24,7 +24,7 @@ type buyer struct {
 type heldSeats struct {
 	shop.Hold
 	uuid     uuid.UUID
-	segment  int // the segment whose gaps its calls measure; 0 for multi-segment holds and orders
+	segment  int // its calls count towards this segment's gaps; 0 for multi-segment holds and orders
 	segments []int
 }
 
@@ -37,7 +37,7 @@ const (
 	keepPerMille   = 2  // stay held, to be checked at the end
 )
 
-// wideOneIn makes one in this many seated holds span two segments.
+// wideOneIn sets how often a seated hold spans two segments: with probability 1/wideOneIn.
 const wideOneIn = 8
 
 // visit creates one hold, may extend it, and then releases, orders or keeps it.
@@ -86,7 +86,7 @@ func (b *buyer) choose() (segments []int, items []shop.HoldItem) {
 	}
 }
 
-// rejectedAfterRetry is the tally key for rejected holds that may still have a duplicate in flight.
+// rejectedAfterRetry is the name of the counter for rejected holds that may still have a duplicate request in flight.
 const rejectedAfterRetry = "refused, perhaps with a copy on its way"
 
 // hold requests a hold on items and records it in the history. It reports whether the hold was granted.
@@ -124,7 +124,8 @@ func (b *buyer) hold(ctx context.Context, segments []int, items []shop.HoldItem)
 	return h, true
 }
 
-// callOnHold makes a call on a hold or its order, records it in the history as v, and reports whether it succeeded.
+// callOnHold makes an API call on a hold or its order, records it in the history as an operation of kind v, and reports
+// whether it succeeded.
 func (b *buyer) callOnHold(ctx context.Context, h heldSeats, v verb, call func(*shop.Client) error) bool {
 	from := time.Now()
 	err := b.endpoint.call(ctx, h.segment, call)
@@ -147,7 +148,7 @@ func (b *buyer) callOnHold(ctx context.Context, h heldSeats, v verb, call func(*
 	return err == nil
 }
 
-// lateOneIn makes one in this many payments succeed only after its order has expired.
+// lateOneIn sets how often a payment succeeds only after its order has expired: with probability 1/lateOneIn.
 const lateOneIn = 16
 
 // order opens an order on a hold, and then cancels or pays it.
@@ -254,7 +255,7 @@ func (b *buyer) fetchTickets(ctx context.Context, o shop.Order) bool {
 	return true
 }
 
-// holdSpare holds a seat that the crowd does not compete for.
+// holdSpare holds a seat that the other simulated buyers do not compete for.
 func (b *buyer) holdSpare(ctx context.Context) (heldSeats, bool) {
 	segment, label := b.crowd.spareSeat()
 	return b.hold(ctx, []int{segment}, []shop.HoldItem{{Seat: label}})
@@ -306,7 +307,8 @@ func (b *buyer) awaitState(ctx context.Context, o shop.Order, until ...string) (
 	return b.pollOrder(ctx, o, func(o shop.Order) bool { return slices.Contains(until, o.State) })
 }
 
-// pollOrder polls the order with backoff until the condition is true. It records a failure after payMax.
+// pollOrder polls the order with backoff until the given condition is true. It records a failure if that takes longer
+// than payMax.
 func (b *buyer) pollOrder(ctx context.Context, o shop.Order, until func(shop.Order) bool) (shop.Order, bool) {
 	begin := time.Now()
 	for pause := 20 * time.Millisecond; time.Since(begin) < payMax; pause = min(2*pause, 500*time.Millisecond) {

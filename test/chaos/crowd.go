@@ -32,7 +32,8 @@ type crowd struct {
 	spare   atomic.Int64 // number of seats that spareSeat has returned
 }
 
-// hotSeats limits buyers to the first unsold seats of a segment, so that they often compete for the same seat.
+// hotSeats is the number of unsold seats at the start of a segment that buyers choose from. It is small so that they
+// often compete for the same seat.
 const hotSeats = 40
 
 // payMax limits how long a buyer polls an order.
@@ -53,7 +54,7 @@ func newCrowd(endpoints []*endpoint, p *seatIndex, h *history, b *tally, buyers 
 	return c
 }
 
-// start starts the buyers. They stop gracefully after finish, or immediately when ctx is cancelled.
+// start starts the buyers. They stop gracefully when the finish method is called, or immediately when ctx is cancelled.
 func (c *crowd) start(ctx context.Context) {
 	for i := range c.buyers {
 		b := &buyer{crowd: c, endpoint: c.endpoints[i%len(c.endpoints)], rng: rand.New(rand.NewPCG(uint64(i), 7))}
@@ -80,7 +81,8 @@ func (c *crowd) finish() {
 	c.running.Wait()
 }
 
-// pick chooses a random segment and one or two adjacent seats, starting at one of its hot seats.
+// pick chooses a random segment and one or two adjacent seats, starting at one of the segment's first hotSeats unsold
+// seats.
 func (c *crowd) pick(rng *rand.Rand) (segment int, labels []string) {
 	segment = 1 + rng.IntN(sections)
 	seats := c.seats.segments[segment]
@@ -111,7 +113,7 @@ func (c *crowd) spareSeat() (segment int, label string) {
 	return segment, seats[len(seats)-1-n/sections%len(seats)]
 }
 
-// markSold removes seats from those that pick chooses, or adds them back if sold is false.
+// markSold removes seats from the pool that buyers choose from. If the sold parameter is false, it adds them back.
 func (c *crowd) markSold(labels []string, sold bool) {
 	for _, label := range labels {
 		id, ok := c.seats.at[label]

@@ -7,10 +7,11 @@ import (
 	"ticketrush/client/shop"
 )
 
-// cutWait limits how long a cut waits for a flush.
+// cutWait limits how long a planned connection reset waits for a flush to interrupt.
 const cutWait = 2 * time.Second
 
-// cutOffsets returns the offsets of the first and last edge bytes of a message. Negative offsets count from its end.
+// cutOffsets returns the given number of byte offsets at each end of a message. Negative offsets count from the
+// message's end.
 func cutOffsets(edge int) (steps []int) {
 	for n := range edge {
 		steps = append(steps, n)
@@ -21,8 +22,9 @@ func cutOffsets(edge int) (steps []int) {
 	return steps
 }
 
-// cutBytes resets the database connection at each of the cutOffsets of a flush. Cutting the request keeps it from
-// Postgres; cutting the response hides a commit from the node. It uses whichever batches the load produces.
+// cutBytes is a fault that resets the database connection in the middle of a flush, once at each offset from
+// cutOffsets. A reset in the request keeps the flush from reaching Postgres; a reset in the response hides a commit
+// from the node. The fault uses whichever batches the load produces.
 func cutBytes(ctx context.Context, d *deployment) (time.Duration, error) {
 	for _, w := range []direction{toClient, toServer} {
 		for i, n := range cutOffsets(cutEdge) {
@@ -47,8 +49,9 @@ func cutBytes(ctx context.Context, d *deployment) (time.Duration, error) {
 	return 0, shop.Sleep(ctx, time.Second)
 }
 
-// awaitFlushes waits, for at most cutWait, until a node has resent the batch that was cut and flushed new ones. A cut
-// makes the node reopen all its connections, and the fault should measure one cut, not a chain of them.
+// awaitFlushes waits, for at most cutWait, until a node has resent the interrupted batch and flushed new ones. A
+// connection reset makes the node reopen all its connections, and the fault should measure one reset, not a chain of
+// them.
 func awaitFlushes(ctx context.Context, p *proxy) error {
 	const flushes = 3
 	for goal, begin := p.flushes.Load()+flushes, time.Now(); p.flushes.Load() < goal && time.Since(begin) < cutWait; {

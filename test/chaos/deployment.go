@@ -48,18 +48,18 @@ type deployment struct {
 	servers *servers
 	patroni *pgtest.Patroni
 	outcome Failover  // result of the current fault
-	entered []receipt // tickets that were green online during the faults
+	entered []receipt // tickets that the online check-in accepted during the faults
 	scans   int       // calls of scanOnline
 
 	transcript bytes.Buffer // output of operator commands
 }
 
-// settings make nodes rebalance sooner than by default, so that a join completes within a run, and shorten the wait for
-// a payment whose webhook is lost.
+// settings overrides the nodes' defaults. Nodes rebalance sooner, so that a node's join completes within a run, and
+// they wait less long for a payment whose webhook is lost.
 var settings = map[string]string{"balance_after": `"3s"`, "move_cooldown": `"5s"`, "hot_stay": `"1s"`,
 	"payment_deadline": `"20s"`}
 
-// start starts a deployment and its crowd.
+// start starts a deployment and its simulated buyers.
 func start(ctx context.Context, o Options, needs requirement) (d *deployment, err error) {
 	d = &deployment{edge: newGaps(), nodes: newGaps(), history: newHistory(), tally: newTally(), pace: &rateLimiter{},
 		rates: map[bool]int{false: o.Rate, true: o.Gentle}, needs: needs, stockd: o.Stockd}
@@ -126,8 +126,8 @@ func start(ctx context.Context, o Options, needs requirement) (d *deployment, er
 	return d, err
 }
 
-// nodeSettings returns a node's configuration. A state file is an additional way to detect a loss, so it is set where a
-// halt would be wrong, and omitted where a halt is required.
+// nodeSettings returns a node's configuration. A state file gives the node an additional way to detect lost commits. It
+// is therefore set for faults that must not cause a halt, and omitted for faults that must.
 func (d *deployment) nodeSettings(node int) map[string]string {
 	s := maps.Clone(settings)
 	switch {
@@ -228,7 +228,7 @@ func (d *deployment) endpoints(ready demo.Ready, noEdge bool) ([]*endpoint, erro
 // settleMax limits how long purchases in progress may take to finish after the last fault.
 const settleMax = 2 * time.Minute
 
-// settle stops the crowd gracefully, and aborts it after settleMax.
+// settle stops the load generator gracefully, and aborts it if that takes longer than settleMax.
 func (d *deployment) settle() error {
 	timer := time.AfterFunc(settleMax, d.cancelCrowd)
 	defer timer.Stop()

@@ -61,8 +61,8 @@ func (b *tally) count(what string) int {
 // callTimeLimit is the duration after which a call counts as a failure of the run. The call is not cancelled.
 const callTimeLimit = 20 * time.Second
 
-// call runs the given function with a new client that retries until it gets a final response or ctx is done. The call
-// counts towards the gaps of segment, unless that is 0.
+// call runs the given function with a new client that retries until it gets a final response or ctx is done. Unless the
+// segment is 0, the call is included in that segment's measurement of availability gaps.
 func (w *endpoint) call(ctx context.Context, segment int, call func(*shop.Client) error) error {
 	w.pace.wait(ctx)
 	o, last := w.options, shop.Answer{}

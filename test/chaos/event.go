@@ -15,7 +15,7 @@ import (
 )
 
 // The venue has a standing area and many sections of one segment each, so that the load covers many partitions. The
-// matinee, which gets cancelled, has fewer sections.
+// matinee is a second event, which is cancelled during the run. It has fewer sections.
 const (
 	sections        = 64
 	matineeSections = 4
@@ -105,8 +105,8 @@ func readSeatIndex(ctx context.Context, w *endpoint) (*seatIndex, error) {
 	return p, nil
 }
 
-// seatID returns the ledger's ID for the label of a seat or an area unit. Unit numbers are assigned round-robin to the
-// area's shards, which shares lists with the primary first.
+// seatID returns the ledger's ID for the label of a seat or an area unit. The shares parameter lists the area's shards,
+// primary first. Unit numbers are assigned to them round-robin.
 func (p *seatIndex) seatID(label string, shares []stock.SegmentNo) int64 {
 	if id, ok := p.at[label]; ok {
 		return id

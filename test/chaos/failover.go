@@ -16,7 +16,7 @@ import (
 	"ticketrush/ledger/pgdev"
 )
 
-// failoverFaults replace the primary without losing an acknowledged commit.
+// failoverFaults returns the faults that replace the Postgres primary without losing an acknowledged commit.
 func failoverFaults() []Fault {
 	return []Fault{
 		{Name: "primary-crash", About: "the primary killed, its synchronous standby promoted",
@@ -38,7 +38,8 @@ const (
 	resumeMax = 90 * time.Second
 	// outageMax limits how long a deployment may be halted or without a primary.
 	outageMax = 3 * time.Minute
-	// stallFor is longer than the deadline of any request, so that the nodes give up on commits that are waiting.
+	// stallFor is how long the standby stays disconnected. It exceeds every request's deadline, so that the nodes give up
+	// on the blocked commits.
 	stallFor = 16 * time.Second
 	// nameLag is how long the simulated DNS name keeps pointing to the old primary after a switchover.
 	nameLag = 4 * time.Second
@@ -48,13 +49,14 @@ func crashPrimary(ctx context.Context, d *deployment) (time.Duration, error) {
 	return d.failOver(ctx, time.Now(), d.servers.primary.Crash)
 }
 
-// silencePrimary leaves the old primary frozen until sales have resumed. Its kernel still acknowledges packets and
-// accepts connections, so only the nodes' own deadlines can detect the failure.
+// silencePrimary is a failover in which the old primary stays frozen until sales have resumed. Its kernel still
+// acknowledges packets and accepts connections, so only the nodes' own deadlines can detect the failure.
 func silencePrimary(ctx context.Context, d *deployment) (time.Duration, error) {
 	return d.failOver(ctx, time.Now(), d.servers.primary.Freeze)
 }
 
-// failOver fails the primary, promotes the standby and waits for sales. It then rebuilds the old primary as the spare.
+// failOver takes the primary down with the given function, promotes the standby and waits for sales to resume. It then
+// rebuilds the old primary as the spare server.
 func (d *deployment) failOver(ctx context.Context, begin time.Time, fail func() error) (time.Duration, error) {
 	s := d.servers
 	if err := fail(); err != nil {
@@ -98,8 +100,8 @@ func switchOver(ctx context.Context, d *deployment) (time.Duration, error) {
 	return took, s.spare.Follow(ctx, s.standby)
 }
 
-// stallStandby disconnects the standby while tickets are being issued. A node that cancels the waiting commit makes
-// tickets visible that the failover then loses.
+// stallStandby disconnects the synchronous standby while tickets are being issued. If a node cancelled the blocked
+// commit, it would expose tickets that the following failover loses.
 func stallStandby(ctx context.Context, d *deployment) (time.Duration, error) {
 	s, begin := d.servers, time.Now()
 	if err := d.duringTicketIssue(ctx, func() error { return s.standby.StopReplication(ctx) }); err != nil {
@@ -132,8 +134,8 @@ func (d *deployment) duringTicketIssue(ctx context.Context, f func() error) erro
 	return errors.Join(err, tx.Rollback())
 }
 
-// dumpAndRestore moves the ledger to a server with another system identifier. The nodes keep their marks, and must
-// find every one of them in the copy.
+// dumpAndRestore moves the ledger to a Postgres server with another system identifier. The nodes keep their records of
+// acknowledged commits (witness marks), and must find all of those commits in the copy.
 func dumpAndRestore(ctx context.Context, d *deployment) (_ time.Duration, err error) {
 	s := d.servers
 	if s.standby, err = pgtest.Start(ctx); err != nil {
@@ -180,7 +182,8 @@ func runTool(ctx context.Context, input []byte, name string, args ...string) ([]
 	return out, nil
 }
 
-// awaitSales completes a purchase, from hold to ticket, at every node, and records how long after since that was.
+// awaitSales completes a purchase, from hold to ticket, at every node. It records the time elapsed between the given
+// start and the last purchase.
 func (d *deployment) awaitSales(ctx context.Context, since time.Time) error {
 	limited, cancel := context.WithTimeout(ctx, resumeMax)
 	defer cancel()

@@ -43,18 +43,19 @@ var errUnsupported = errors.New("not supported on this machine")
 type Fault struct {
 	Name  string
 	About string
-	// bound is the longest allowed gap at the edge, in addition to the outage that run returns. If nodes is set, it also
-	// applies to clients that call the nodes directly; otherwise their gap depends on their own timeout.
+	// bound is the longest allowed availability gap at the edge, in addition to the outage that the run function returns.
+	// If the nodes field is set, the bound also applies to clients that call the nodes directly; otherwise their gap
+	// depends on their own timeout.
 	bound time.Duration
 	nodes bool
 	// gentle selects the lower load of Options.Gentle.
 	gentle bool
 	needs  requirement
-	// run injects the fault and reverts it. took is the unavoidable part of the gap, such as the downtime of Postgres.
+	// run injects the fault and reverts it. It returns the unavoidable part of the gap, such as the downtime of Postgres.
 	run func(ctx context.Context, d *deployment) (took time.Duration, err error)
 }
 
-// The longest gaps that ticketrush is designed to have.
+// The longest availability gaps that ticketrush is designed to have.
 const (
 	boundPlanned  = 150 * time.Millisecond
 	boundRestart  = 500 * time.Millisecond
@@ -71,7 +72,7 @@ func Faults() []Fault {
 	return slices.Concat(nodeFaults(), failoverFaults(), patroniFaults(), lossFaults())
 }
 
-// nodeFaults are the faults of a deployment with a single Postgres server.
+// nodeFaults returns the faults of a deployment with a single Postgres server.
 func nodeFaults() []Fault {
 	return []Fault{
 		{Name: "kill", About: "kill -9 of a node; it stays away for 5 s", bound: boundTakeOver, run: kill},
@@ -236,7 +237,8 @@ func rejectDatabase(ctx context.Context, d *deployment) (time.Duration, error) {
 	return 0, errors.Join(err, shop.Sleep(ctx, 2*time.Second))
 }
 
-// cutPeers returns a fault that drops a node's packets to its peers and, if both is set, their packets to it.
+// cutPeers returns a network partition fault that drops the packets from a node to its peers. If the argument is true,
+// it drops the packets in both directions.
 func cutPeers(both bool) func(context.Context, *deployment) (time.Duration, error) {
 	return func(ctx context.Context, d *deployment) (_ time.Duration, err error) {
 		for other := range d.demo.Nodes() {
@@ -263,8 +265,8 @@ func cutPeers(both bool) func(context.Context, *deployment) (time.Duration, erro
 	}
 }
 
-// diskFull fills the ledger's disk for five seconds. Postgres may reject writes or shut down; if it shuts down, it is
-// restarted once space is available.
+// diskFull fills the ledger's disk for five seconds. Postgres may reject writes or shut down. If Postgres shuts down,
+// the fault restarts it once space is available.
 func diskFull(ctx context.Context, d *deployment) (time.Duration, error) {
 	if err := d.disk.fill(); err != nil {
 		return 0, err

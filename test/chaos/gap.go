@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// gaps measures, for each segment, the longest period in which requests were in flight and none succeeded. A rejection
-// does not count as a success.
+// gaps measures unavailability: for each segment, the longest period in which requests were in flight and none
+// succeeded. A rejection does not count as a success.
 type gaps struct {
 	mu       sync.Mutex // guards the fields below
 	segments map[int]*segmentGap

@@ -39,7 +39,7 @@ func (d *deployment) checkTickets(ctx context.Context, r *Report) error {
 	for _, entrance := range []struct {
 		name     string
 		scan     func(context.Context, []receipt) ([]bool, error)
-		earlier  []receipt // tickets that were green here before
+		earlier  []receipt // tickets that this entrance accepted before
 		admitted *int
 	}{
 		{"the gate", d.scanAtGate, nil, &r.Tickets.Gate},
@@ -58,7 +58,7 @@ func (d *deployment) checkTickets(ctx context.Context, r *Report) error {
 	return nil
 }
 
-// admit scans the tickets of some seats online, and records those that were green.
+// admit checks in the tickets of the given seats online, and records the accepted ones.
 func (d *deployment) admit(ctx context.Context, seats []string) error {
 	tickets := slices.DeleteFunc(d.crowd.tickets.list(), func(t receipt) bool { return !slices.Contains(seats, t.Seat) })
 	green, err := d.scanOnline(ctx, tickets)
@@ -70,7 +70,8 @@ func (d *deployment) admit(ctx context.Context, seats []string) error {
 	return err
 }
 
-// violation adds a violated guarantee to the report, with examples, unless cases is empty.
+// violation adds a violated guarantee to the report, with the given cases as examples. It does nothing if there are no
+// cases.
 func (r *Report) violation(what string, cases []string) {
 	if len(cases) > 0 {
 		r.Wrong = append(r.Wrong, fmt.Sprintf("%d %s, such as %s", len(cases), what,
@@ -107,7 +108,7 @@ func (d *deployment) scanAtGate(ctx context.Context, tickets []receipt) (green [
 	if err := d.writeCodes("codes.txt", tickets); err != nil {
 		return nil, err
 	}
-	// The command also fails if a ticket is not green.
+	// The command also fails if it rejects a ticket.
 	out, failure := d.command(ctx, "gate", "check", "--gate", "north", "--json", "--file", "codes.txt")
 	for line := range strings.Lines(out) {
 		var v verdict

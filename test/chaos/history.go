@@ -54,8 +54,9 @@ type op struct {
 	find seat // the state that verbFind read
 }
 
-// step reports whether o is legal in the state now, and returns the next state. A write with an unknown outcome is
-// always legal. It may also never have happened, which is modelled by linearizing it last.
+// step is the transition function of the seat model. It reports whether o is legal in the current state, and returns
+// the next state. A write with an unknown outcome is always legal. Such a write may also never have happened, which is
+// modelled by linearizing it last.
 func step(now seat, o op) (bool, seat) {
 	mine := now.state != stateFree && now.hold == o.hold
 	held := mine && now.state == stateHeld

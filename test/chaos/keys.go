@@ -11,7 +11,7 @@ import (
 )
 
 // changeKeys rotates the keys as described in docs/operate/keys.md, with a rolling restart of the nodes and a reload of
-// the edge. It rotates twice: once updating the nodes first, and once the edge.
+// the edge. It rotates twice: once with the nodes updated first, and once with the edge updated first.
 func changeKeys(ctx context.Context, d *deployment) (time.Duration, error) {
 	held, err := d.issueCredentials(ctx)
 	if err != nil {

@@ -13,7 +13,7 @@ import (
 	"ticketrush/ledger"
 )
 
-// lossFaults make the ledger lose acknowledged sales.
+// lossFaults returns the faults that make the ledger lose acknowledged sales.
 func lossFaults() []Fault {
 	return []Fault{
 		{Name: "standby-lag", About: "the primary killed, a lagging asynchronous standby promoted; halt and recovery",
@@ -27,8 +27,8 @@ func lossFaults() []Fault {
 
 // loss describes how a fault loses commits.
 type loss struct {
-	diverge func() error // later commits will be lost
-	reveal  func() error // lets nodes reach the ledger that lacks them, which is then d.servers.primary
+	diverge func() error // commits after this call will be lost
+	reveal  func() error // routes nodes to the ledger without those commits, which becomes d.servers.primary
 	fence   func() error // the operator's step before the recovery; may be nil
 }
 
@@ -75,14 +75,15 @@ func restoreSnapshot(ctx context.Context, d *deployment) (time.Duration, error) 
 }
 
 const (
-	// targetSeats is the number of lost seats whose hold survives, and also the number of those whose hold is lost.
+	// targetSeats is the size of each of two groups of seats whose sale is lost. In one group the hold survives; in the
+	// other it is lost too.
 	targetSeats = 6
-	// lossWindow is the time for which the crowd keeps buying on the old primary after the targets are sold.
+	// lossWindow is how long buyers keep buying on the old primary after the target seats are sold.
 	lossWindow = 3 * time.Second
 )
 
-// loseSales makes the ledger lose some sales, waits for the halt, and runs the recovery runbook. Rivals try to buy the
-// lost seats throughout.
+// loseSales makes the ledger lose some sales, waits for sales to halt, and runs the recovery runbook. Competing buyers
+// try to buy the lost seats throughout.
 func (d *deployment) loseSales(ctx context.Context, l loss) (time.Duration, error) {
 	entrants, err := d.sellSurvivors(ctx)
 	if err != nil {
@@ -141,7 +142,8 @@ func (d *deployment) sellSurvivors(ctx context.Context) (seats []string, err err
 	return seats, nil
 }
 
-// sellTargets sells seats after diverge. Half of them were held before it.
+// sellTargets calls the diverge callback, after which commits will be lost, and then sells the target seats. Half of
+// the seats are held before that call.
 func (d *deployment) sellTargets(ctx context.Context, diverge func() error) ([]target, error) {
 	ctx, cancel := context.WithTimeout(ctx, outageMax)
 	defer cancel()
@@ -193,7 +195,7 @@ func (d *deployment) confirmLoss(ctx context.Context, targets []target) error {
 	return nil
 }
 
-// awaitHalt waits until the ledger is halted and a rival has received the error.
+// awaitHalt waits until the ledger is halted and one of the competing buyers has received a ledger-halted error.
 func (d *deployment) awaitHalt(ctx context.Context, rivals *rivals) error {
 	for begin := time.Now(); ; {
 		reason, err := d.haltReason(ctx)

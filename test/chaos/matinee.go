@@ -11,7 +11,8 @@ import (
 	"ticketrush/client/shop"
 )
 
-// matineeOneIn sends one in this many visits to the matinee.
+// matineeOneIn sets how often a buyer visits the matinee, the event that gets cancelled: with probability
+// 1/matineeOneIn.
 const matineeOneIn = 12
 
 // matinee is an event that is cancelled during a fault. Afterwards every buyer must be refunded and no order may keep

@@ -65,7 +65,8 @@ func (s *namespaces) make(ctx context.Context, name string) error {
 	return ip(ctx, "-n", name, "link", "set", "lo", "up")
 }
 
-// connect links a namespace to the router with a veth pair. An empty from means the host.
+// connect links a network namespace to the router with a veth pair. If the from parameter is empty, it links the host
+// instead.
 func (s *namespaces) connect(ctx context.Context, i int, from, router string) error {
 	near, far := fmt.Sprintf("%sv%d", s.name, i), fmt.Sprintf("%sw%d", s.name, i)
 	if err := ip(ctx, "link", "add", near, "type", "veth", "peer", "name", far); err != nil {

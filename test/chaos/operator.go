@@ -44,7 +44,7 @@ func (d *deployment) query(ctx context.Context, dest any, query string, args ...
 	return db.QueryRowContext(ctx, query, args...).Scan(dest)
 }
 
-// missingTickets returns the tickets whose exact code the ledger does not have.
+// missingTickets returns the tickets for which the ledger has no exactly matching code.
 func (d *deployment) missingTickets(ctx context.Context, tickets []receipt) ([]receipt, error) {
 	var codes pq.StringArray
 	if err := d.query(ctx, &codes, "SELECT array_agg(code) FROM ledger.tickets"); err != nil {
@@ -66,7 +66,7 @@ func (d *deployment) haltReason(ctx context.Context) (reason sql.NullString, err
 	return reason, err
 }
 
-// checkNotHalted returns errViolated if the ledger is halted, or if a client ever received that error.
+// checkNotHalted returns errViolated if the ledger is halted, or if a client ever received a ledger-halted error.
 func (d *deployment) checkNotHalted(ctx context.Context) error {
 	reason, err := d.haltReason(ctx)
 	if responses := d.tally.count(haltedProblem); reason.Valid || responses > 0 {

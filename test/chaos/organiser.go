@@ -10,8 +10,9 @@ import (
 	"ticketrush/client/shop"
 )
 
-// organiser moves stock between three allocations and resizes the area while the crowd buys. The allocation "back" is
-// closed to buyers, and "open" is available to all. At the end, each must match the sum of the acknowledged moves.
+// organiser simulates an event organiser who moves stock between three allocations and resizes the area during the
+// sale. The allocation "back" is closed to buyers, and "open" is available to all. At the end, the size of each must
+// match the sum of the acknowledged moves.
 type organiser struct {
 	crowd    *crowd
 	endpoint *endpoint
@@ -96,7 +97,8 @@ func (o *organiser) move(ctx context.Context, call func(*shop.Client) (shop.Move
 
 const movesMade = "moves of stock"
 
-// verify compares the named allocations with the acknowledged moves. The area's capacity is left to reconcile.
+// verify compares the named allocations with the acknowledged moves. It does not check the area's capacity, because
+// reconciliation does.
 func (o *organiser) verify(ctx context.Context, r *Report) {
 	all, err := shop.New(o.endpoint.options).Allocations(ctx, eventSlug, false)
 	if err != nil || o.crowd.tally.count(movesMade) == 0 {

@@ -11,7 +11,7 @@ import (
 	"ticketrush/stockd/demo"
 )
 
-// patroniFaults leave promotion and the choice of the synchronous standby to Patroni.
+// patroniFaults returns the faults in which Patroni promotes a standby and chooses the synchronous one.
 func patroniFaults() []Fault {
 	return []Fault{
 		{Name: "patroni-kill", About: "Patroni's leader killed together with its Postgres",
@@ -81,8 +81,8 @@ func restartLeader(ctx context.Context, d *deployment) (time.Duration, error) {
 	return took, d.awaitNewTimeline(ctx, before)
 }
 
-// awaitLeader waits until one of the servers accepts commits, and then for sales. It returns the time from begin until
-// the first commit.
+// awaitLeader waits until one of the servers accepts commits, and then until sales resume. It returns the time between
+// the given start and the first commit.
 func (d *deployment) awaitLeader(ctx context.Context, begin time.Time, addrs ...string) (time.Duration, error) {
 	if err := pgtest.AwaitCommit(ctx, addrs...); err != nil {
 		return 0, err
@@ -91,7 +91,8 @@ func (d *deployment) awaitLeader(ctx context.Context, begin time.Time, addrs ...
 	return took, d.awaitSales(ctx, time.Now())
 }
 
-// awaitNewTimeline waits until all members are back, and checks that the fault has changed the timeline.
+// awaitNewTimeline waits until all Patroni members have rejoined, and checks that the fault has changed the Postgres
+// timeline.
 func (d *deployment) awaitNewTimeline(ctx context.Context, before pgtest.Topology) error {
 	after, err := d.patroni.AwaitHealthy(ctx)
 	if err == nil && after.Timeline <= before.Timeline {

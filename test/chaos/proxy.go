@@ -43,8 +43,8 @@ type link struct {
 	cut       *cut        // the cut assigned to this connection, or nil
 }
 
-// cut is a planned connection reset after n bytes of a flush's request or response. A negative n counts from the end of
-// the first read.
+// cut is a planned connection reset after n bytes of a flush's request or response. A negative n counts back from the
+// end of the first chunk that the proxy reads.
 type cut struct {
 	way  direction
 	n    int
@@ -186,7 +186,8 @@ func (p *proxy) pass(l *link, w direction, data []byte) (keep int, live bool) {
 	return keep, false
 }
 
-// cutNext arms a cut for the next flush. done receives the uncut length of the message.
+// cutNext schedules a connection reset for the next flush. The returned channel receives the full length of the
+// interrupted message.
 func (p *proxy) cutNext(w direction, n int) (done <-chan int) {
 	c := &cut{way: w, n: n, done: make(chan int, 1)}
 	p.mu.Lock()
@@ -195,7 +196,7 @@ func (p *proxy) cutNext(w direction, n int) (done <-chan int) {
 	return c.done
 }
 
-// disarm cancels a cut that has not been assigned to a flush yet.
+// disarm cancels a scheduled connection reset that has not been assigned to a flush yet.
 func (p *proxy) disarm() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -220,7 +221,7 @@ func (p *proxy) reject() {
 	p.breakAll()
 }
 
-// heal undoes silence and reject.
+// heal restores normal traffic after a call of the silence or reject method.
 func (p *proxy) heal() {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -15,7 +15,7 @@ type rateLimiter struct {
 	next  time.Time
 }
 
-// burstWindow limits the burst after an idle period to this much time's worth of operations.
+// burstWindow limits the burst after an idle period: at most this much unused time is credited.
 const burstWindow = 50 * time.Millisecond
 
 func (p *rateLimiter) set(perSecond int) {

@@ -42,8 +42,8 @@ func (r *Refunds) add(of *Refunds) {
 	}
 }
 
-// seatReturn is a refund of seats. Clients cannot observe when the seats go back on sale, so the history treats it as
-// one operation that lasts until the end of the run.
+// seatReturn is a refund of seats. Clients cannot observe when the seats go back on sale, so the history treats the
+// refund as one operation that lasts until the end of the run.
 type seatReturn struct {
 	h    heldSeats
 	from time.Time
@@ -69,8 +69,8 @@ func (c *crowd) recordSale(labels []string) {
 	c.sales.Add(int64(len(labels)))
 }
 
-// flushReturns adds all returns to the history. Call it only when the deployment is idle, so that every return has
-// completed.
+// flushReturns adds all recorded seat refunds to the history. Call it only when the deployment is idle, so that every
+// refund has completed.
 func (c *crowd) flushReturns() {
 	c.refunds.mu.Lock()
 	defer c.refunds.mu.Unlock()

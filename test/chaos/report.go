@@ -33,7 +33,7 @@ type Report struct {
 	Wrong      []string       // violated guarantees
 }
 
-// Line holds the measurements of one fault.
+// Line is one row of the report: the measurements of one fault.
 type Line struct {
 	Fault, About string
 	Rate         float64       // operations per second before the fault
@@ -50,8 +50,8 @@ type Line struct {
 
 // Failover is the result of a fault that replaces the Postgres primary.
 type Failover struct {
-	// Resumed is the time until a purchase had completed at every node. It starts when the new primary accepts commits,
-	// or after a loss when the operator reopens the event.
+	// Resumed is the time until a purchase had completed at every node. It is measured from when the new primary accepts
+	// commits or, if commits were lost, from when the operator reopens the event.
 	Resumed time.Duration
 	Lost    int           // tickets that buyers received and the ledger lost
 	Halted  time.Duration // from the loss until the ledger was halted and a buyer had received that error
@@ -93,8 +93,8 @@ func (r *Rooms) add(s *stayLog, peak int) {
 	r.Most, r.Slots = max(r.Most, peak), s.slots
 }
 
-// OK reports whether all guarantees held and no client received an unexpected error. It ignores the gaps, which depend
-// on the machine.
+// OK reports whether all guarantees held and no client received an unexpected error. It ignores the availability gaps,
+// which depend on the machine.
 func (r *Report) OK() bool { return len(r.Wrong) == 0 && len(r.Errors) == 0 }
 
 // add adds a deployment's counts and errors to the report.

@@ -19,7 +19,8 @@ type target struct {
 
 func (t target) seat() string { return t.hold.labels()[0] }
 
-// rivals are buyers that keep trying to buy the lost seats, one rival per target. None of them may succeed.
+// rivals is a group of competing buyers, one for each seat whose sale was lost. Each keeps trying to buy its seat, and
+// none may succeed.
 type rivals struct {
 	stop     func()
 	attempts []atomic.Int64 // completed, by rival
@@ -58,8 +59,8 @@ func (d *deployment) startRivals(ctx context.Context, targets []target) *rivals 
 	return r
 }
 
-// holdAgain tries to hold the seat, and buys it if that succeeds. It first releases a surviving hold, as its expiry
-// would.
+// holdAgain tries to hold the target seat, and buys it if that succeeds. If the original hold survived the loss,
+// holdAgain first releases it, to simulate its expiry.
 func (r *rivals) holdAgain(ctx context.Context, c *shop.Client, b *buyer, t target) {
 	if t.holdSurvives {
 		_ = c.Release(ctx, t.hold.Hold) // succeeds at most once
@@ -70,7 +71,7 @@ func (r *rivals) holdAgain(ctx context.Context, c *shop.Client, b *buyer, t targ
 	}
 }
 
-// payAgain tries to pay for the surviving hold a second time.
+// payAgain tries to pay a second time for a hold that survived the loss of its sale.
 func (r *rivals) payAgain(ctx context.Context, c *shop.Client, t target) {
 	if o, err := c.Order(ctx, t.hold.Hold, shop.Buyer{}); err == nil {
 		if _, err := c.Pay(ctx, o, "sandbox", "/tickets"); err == nil {
@@ -87,7 +88,7 @@ func (r *rivals) win(t target) {
 	}
 }
 
-// err returns errViolated if a rival has succeeded.
+// err returns errViolated if a competing buyer has obtained a lost seat.
 func (r *rivals) err() error {
 	r.mu.Lock()
 	defer r.mu.Unlock()

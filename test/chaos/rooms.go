@@ -133,7 +133,7 @@ func (w *testRooms) finish(ctx context.Context, r *Report) {
 	}
 }
 
-// renewAll renews every valid pass, to check that the current owner still knows it.
+// renewAll renews every valid pass, to check that the room's current owner still recognises each one.
 func (o *testRoom) renewAll(ctx context.Context) {
 	o.stays.mu.Lock()
 	alive := map[room.Tid]uint16{}

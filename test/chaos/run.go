@@ -32,8 +32,8 @@ type Options struct {
 	Seconds int
 	// Buyers is the number of clients. Default: 96.
 	Buyers int
-	// Rate limits the operations per second. Gentle is the lower limit for faults with short gaps, which queueing on a
-	// saturated machine would hide. Defaults: 4,000 and 400.
+	// Rate limits the operations per second. Gentle is a lower rate for faults whose availability gaps are short, because
+	// queueing on a saturated machine would hide such gaps. Defaults: 4,000 and 400.
 	Rate, Gentle int
 	// OpsMax limits the operations per deployment, and thus the history's memory use. Default: 3,000,000.
 	OpsMax int64
@@ -165,7 +165,7 @@ func (d *deployment) abort(ctx context.Context, r *Report) {
 // baselineDuration is how long gaps and throughput are measured before each fault, for comparison.
 const baselineDuration = 2 * time.Second
 
-// reset starts a new gap measurement.
+// reset starts a new measurement of availability gaps.
 func (d *deployment) reset() {
 	now := time.Now()
 	d.frozen = nil
@@ -176,7 +176,7 @@ func (d *deployment) reset() {
 // measured holds the longest gaps at the edge and at the nodes.
 type measured struct{ edge, nodes gap }
 
-// freeze ends the gap measurement, unless it has already ended.
+// freeze ends the measurement of availability gaps, unless it has already ended.
 func (d *deployment) freeze() {
 	if d.frozen != nil {
 		return
@@ -285,8 +285,8 @@ func (d *deployment) verify(ctx context.Context, out io.Writer, r *Report) error
 	return nil
 }
 
-// reconcileLedger runs reconcile and adds its discrepancies to the report. Empty accounts are a failure too, because
-// they would pass trivially.
+// reconcileLedger runs reconciliation and adds the discrepancies to the report. It also reports a failure if the
+// accounts are empty, because empty accounts would pass trivially.
 func reconcileLedger(ctx context.Context, db *ledger.DB, r *Report) error {
 	report, err := reconcile.Run(ctx, db, reconcile.Options{})
 	if err != nil {

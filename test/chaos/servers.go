@@ -11,14 +11,14 @@ import (
 // database is the ledger's database on servers that the harness starts.
 const database = "postgres"
 
-// readWrite makes the driver skip standbys.
+// readWrite is the connection parameter that makes the driver skip standbys.
 const readWrite = " target_session_attrs=read-write"
 
 // servers are the Postgres servers of a deployment, by their current role.
 type servers struct {
 	primary *pgtest.Server
 	standby *pgtest.Server // nil if the faults need none
-	// spare replicates from the standby, and so becomes the synchronous standby when that is promoted. It is nil in
+	// spare replicates from the standby, and so becomes the synchronous standby after a promotion. It is nil in
 	// asynchronous mode.
 	spare *pgtest.Server
 	name  *proxy // represents a DNS name or virtual address that the operator moves to the primary
@@ -73,7 +73,8 @@ func (s *servers) addSpare(ctx context.Context) (err error) {
 	return nil
 }
 
-// promote promotes the standby and rotates the roles: the old primary is the spare from now on, whatever its state.
+// promote promotes the standby and rotates the servers' roles. The old primary becomes the spare, whether or not it is
+// running.
 func (s *servers) promote(ctx context.Context) error {
 	s.primary, s.standby, s.spare = s.standby, s.spare, s.primary
 	return s.primary.Promote(ctx)

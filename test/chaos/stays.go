@@ -94,8 +94,8 @@ func (s *stayLog) checkUnknown(tid room.Tid, at int64) error {
 	return nil
 }
 
-// current returns the latest edition, frontier and fencing token. Read them before a sync and pass the first two to
-// checkSync, which verifies that the response is not older.
+// current returns the latest edition, frontier and fencing token. Call it before a sync, and pass the edition and
+// frontier to checkSync, which verifies that the response is not older.
 func (s *stayLog) current() (edition uint16, frontier [2]uint64, fence uint64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -65,9 +65,9 @@ func doubleSales(tickets []receipt) (found []string) {
 	return found
 }
 
-// judgeScans evaluates the results of scanning the tickets at one entrance; green[i] belongs to tickets[i]. It returns
-// the number of green results, the seats that were green more than once, and the seats of buyers who kept their ticket
-// and were rejected.
+// judgeScans evaluates the results of scanning the tickets at one entrance; green[i] reports whether tickets[i] was
+// accepted. It returns the number of accepted tickets, the seats accepted more than once, and the seats whose ticket
+// was rejected although the buyer had not returned it.
 func judgeScans(tickets []receipt, green []bool) (admitted int, twice, rejected []string) {
 	bySeat, byID := map[string]int{}, map[string]bool{}
 	for i, t := range tickets {

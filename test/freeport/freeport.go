@@ -9,7 +9,8 @@ import (
 	"sync"
 )
 
-// The port range lies below Linux's ephemeral ports, one of which a connection could take before the server starts.
+// The port range lies below Linux's ephemeral ports, because an outgoing connection could take an ephemeral port before
+// the server starts.
 const (
 	first = 10_000
 	count = 22_000

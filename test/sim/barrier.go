@@ -17,7 +17,8 @@ const (
 	witnessTimeout = 90 * time.Millisecond // for the single attempt on an already verified server
 )
 
-// startBarrier tries to confirm the connections until it succeeds. It does nothing if an attempt is running.
+// startBarrier starts the barrier, the check for lost commits that new database connections must pass before they are
+// used. It retries until the barrier passes, and does nothing if an attempt is already running.
 func (p *process) startBarrier() {
 	if p.inBarrier || p.conn.confirmed || p.tracker.Own().Session.ID == 0 {
 		return
@@ -33,7 +34,8 @@ func (p *process) startBarrier() {
 	})
 }
 
-// passBarrier writes the session row, collects the marks of the witnesses, checks them, and confirms the connections.
+// passBarrier makes one attempt to pass the barrier. It writes the session row, collects the witnesses' commit marks,
+// checks them against the ledger, and confirms the connections.
 func (p *process) passBarrier(failed func()) {
 	var first, last *checkResult
 	var barrier *witness.Barrier
@@ -92,8 +94,8 @@ func (p *process) passBarrier(failed func()) {
 	sequence(check(&first), collect, judgeSilence, check(&last), verify, confirm)
 }
 
-// collectMarks requests the marks of all witnesses in parallel, and calls then when all have responded or the time is
-// up. Unless once is set, it retries for barrierWait.
+// collectMarks requests the commit marks of all witnesses in parallel. It runs the callback when all have responded or
+// the wait times out. Unless the once parameter is true, it retries failed requests for up to barrierWait.
 func (p *process) collectMarks(sessions []witness.Witness, once bool, then func()) *witness.Barrier {
 	members := p.members
 	var witnesses []witness.Witness
@@ -157,7 +159,7 @@ func (p *process) ownMarks() marksMessage {
 	return marksMessage{p.id, p.conn.serverName(), []witness.Marks{p.tracker.Own()}, p.truth.own}
 }
 
-// sendMarks periodically sends this process's marks to each gossip member.
+// sendMarks periodically sends this process's commit marks to each gossip member.
 func (p *process) sendMarks() {
 	if p.dead {
 		return
@@ -174,7 +176,7 @@ func (p *process) sendMarks() {
 	}
 }
 
-// sendToPeer runs arrive in q after the network's delay, unless one of the two is cut from its peers.
+// sendToPeer runs the callback in process q after a network delay, unless p or q is partitioned from its peers.
 func (p *process) sendToPeer(q *process, arrive func()) {
 	delay := p.w.networkDelay()
 	if delay > witnessTimeout/4 {
@@ -187,8 +189,8 @@ func (p *process) sendToPeer(q *process, arrive func()) {
 	})
 }
 
-// requestMarks fetches all marks from a witness. The request carries this process's marks only if the witness is a
-// gossip member. The callback does not run if a message is lost.
+// requestMarks fetches all commit marks from a witness. The request carries this process's marks only if the witness is
+// a gossip member. The callback does not run if a message is lost.
 func (p *process) requestMarks(node string, member bool, then func(run uuid.UUID, ok bool)) {
 	q := p.w.processOf(node)
 	if q == nil || q.dead {
@@ -209,7 +211,8 @@ func (p *process) requestMarks(node string, member bool, then func(run uuid.UUID
 	})
 }
 
-// receiveMarks merges a peer's marks, and resets the connections if the peer has moved to another server.
+// receiveMarks merges a peer's commit marks, and resets the database connections if the peer has moved to another
+// Postgres server.
 func (p *process) receiveMarks(m marksMessage) {
 	p.tracker.Receive(m.marks...)
 	p.truth.known.merge(m.commits)

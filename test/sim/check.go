@@ -50,8 +50,8 @@ type seatKey struct {
 	seat  stock.SeatID
 }
 
-// promise is the guarantee that a hold stays valid until a deadline in true time, unless the client waives it by
-// releasing the hold or starting to pay.
+// promise is the guarantee that a hold stays valid until a deadline, measured by the simulator's true clock. The client
+// waives the guarantee by releasing the hold or starting to pay.
 type promise struct {
 	hold   uuid.UUID
 	until  time.Duration
@@ -66,15 +66,16 @@ type requestOutcome struct {
 	effects  int
 }
 
-// processHold identifies a hold within one process. A duplicate request queues behind the original, so it may be
-// processed as late as the original's retryable rejection.
+// processHold identifies a hold within one process. It keys the record of retryable rejections: a duplicate request
+// queues behind the original, so it may be processed only when the original is rejected.
 type processHold struct {
 	p    *process
 	hold uuid.UUID
 }
 
-// grant records when a granted hold entered the owner's queue. That is its arrival or, for a queued duplicate, the
-// rejection of the original. The checker cannot distinguish the two, so it keeps both bounds.
+// grant records when a successful hold request entered the owner's queue. That is when the request arrived or, for a
+// duplicate queued behind its original, when the original was rejected. The checker cannot distinguish the two cases,
+// so it keeps both times as bounds.
 type grant struct {
 	arrived, latest uint64 // bounds, as values of the process's request counter
 	seq             int64
@@ -99,8 +100,8 @@ func newChecker(w *World) *checker {
 	return c
 }
 
-// failUnlessLost reports the violation of an invariant that compares the ledger with earlier responses or commits. Such
-// an invariant ends when a copy replaces the ledger.
+// failUnlessLost reports the violation of an invariant that compares the ledger with earlier responses or commits. It
+// does nothing once a copy has replaced the ledger, because such invariants no longer apply.
 func (c *checker) failUnlessLost(format string, args ...any) {
 	if !c.w.loss.diverged {
 		c.w.fail(format, args...)
@@ -111,7 +112,7 @@ func (c *checker) addStock(ref owner.SegmentRef) { c.parts[ref.Part] = true }
 
 func (c *checker) hasStock(p stock.PartitionID) bool { return c.parts[p] }
 
-// claimed checks that epochs strictly increase, so that each belongs to one session (I4).
+// claimed checks that a partition's epochs strictly increase, so that each epoch belongs to one session (I4).
 func (c *checker) claimed(session int64, got []owner.Claim) {
 	for _, g := range got {
 		if g.Epoch <= c.epochs[g.Part] {
@@ -131,7 +132,8 @@ func (c *checker) checkServing(p *process, pe owner.PartEpoch) {
 	}
 }
 
-// checkLease checks that a core treats its memory as current only while its session is live in the ledger.
+// checkLease checks that a process's owner.Core treats its memory as current only while its session is live in the
+// ledger.
 func (c *checker) checkLease(p *process) {
 	if !c.lease {
 		return
@@ -165,7 +167,7 @@ func (c *checker) checkBatchUnchanged(p *process, e owner.SendFlush) {
 	c.batches[e.Batch.ID] = sum
 }
 
-// requestArrived records a request that reaches a core.
+// requestArrived records a request that reaches a process's owner.Core.
 func (c *checker) requestArrived(p *process, id uint64, part stock.PartitionID, cmd *stock.Command) {
 	if cmd.Kind == stock.KindHold || cmd.Kind == stock.KindLeg {
 		c.requestedMasks[cmd.Hold] |= max(cmd.Ask.Allocations, stock.Public.Mask())

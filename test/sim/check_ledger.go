@@ -147,7 +147,7 @@ func (c *checker) checkOperation(op *stock.Op) {
 	}
 }
 
-// checkSeatsUnpromised checks that an operation takes no seat that is still promised to another hold (I3).
+// checkSeatsUnpromised checks that an operation takes no seat that is still guaranteed to another hold (I3).
 func (c *checker) checkSeatsUnpromised(op *stock.Op) {
 	for _, m := range op.Moves {
 		if other := c.onSeat[seatKey{op.Event, m.Seat}]; other.valid(c.w.now+c.w.clockError()) && other.hold != op.Hold {
@@ -297,8 +297,8 @@ func (c *checker) pinsOf(id uuid.UUID, attempt int32) pinState {
 	return pinState{true, n == len(o.Lines), (o.State == steps.Paying || o.State == steps.Stuck) && o.Attempt == attempt}
 }
 
-// checkVerdict checks that a payment is accepted only if the order's seats are pinned, and is not rejected as unpinned
-// if they are (I6).
+// checkVerdict checks that a payment is accepted only if the order's seats are pinned, and that it is never rejected
+// for missing pins when the seats are pinned (I6).
 func (c *checker) checkVerdict(f Fact, v Verdict, truth pinState) {
 	if c.w.tracing() {
 		c.w.tracef("ledger", "fact %.20s of order %.8v: verdict %d again %v", f.ID, v.Order, v.Code, v.Again)
@@ -319,8 +319,8 @@ func (c *checker) checkVerdict(f Fact, v Verdict, truth pinState) {
 	}
 }
 
-// attemptEnded reports a violation of I6. The simulated provider never rejects the creation of a payment, so an attempt
-// can end this early only if a seat of a valid hold could not be pinned.
+// attemptEnded reports a payment attempt that ended prematurely as a violation of I6. The simulated provider never
+// rejects the creation of a payment, so the only possible cause is that a seat of a valid hold could not be pinned.
 func (c *checker) attemptEnded(id uuid.UUID, attempt int32, reason string) {
 	c.failUnlessLost("I6: attempt %d of order %.8v was ended while it was being paid: %s", attempt, id, reason)
 }
@@ -405,8 +405,8 @@ func (c *checker) pendingProcessWork() string {
 	return ""
 }
 
-// ownershipProblem returns "" if each partition with stock has exactly one owner, which matches the ledger and has
-// loaded its segments. Otherwise it describes the problem.
+// ownershipProblem describes a problem with partition ownership, or returns "" if there is none. Each partition with
+// stock must have exactly one owner, and that owner must match the ledger and have loaded its segments.
 func (c *checker) ownershipProblem() string {
 	for _, ref := range c.w.catalog {
 		var owners []*process

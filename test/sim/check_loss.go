@@ -10,17 +10,17 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// branches is the number of histories in a run: the original ledger's and its copy's.
+// branches is the number of commit histories in a run: one for the original ledger and one for its copy.
 const branches = 2
 
-// commit is a position in the write-ahead log of one branch. The checker uses it instead of the marks to determine what
-// a ledger has lost.
+// commit is a position in the write-ahead log of the ledger or its copy. The checker uses these positions to determine
+// what a ledger has lost, independently of the witness marks under test.
 type commit struct {
 	branch         int
 	no, generation int64
 }
 
-// knowledge is the last known commit of each branch.
+// knowledge holds the last known commit of each history: the original ledger's and its copy's.
 type knowledge [branches]commit
 
 func (k *knowledge) add(c commit) {
@@ -41,7 +41,8 @@ func (l *Ledger) nextCommit() commit {
 	return l.log[l.branch]
 }
 
-// lacks reports whether k has a commit that is missing from the ledger, and whose loss no recovery has accepted.
+// lacks reports whether k contains a commit that is missing from the ledger. It ignores losses that a recovery has
+// already accepted.
 func (l *Ledger) lacks(k knowledge) bool {
 	return slices.ContainsFunc(k[:], func(c commit) bool {
 		return c.no > l.log[c.branch].no && c.generation >= l.generation
@@ -52,7 +53,7 @@ func (l *Ledger) lacks(k knowledge) bool {
 type processTruth struct {
 	own, known knowledge                  // own: acknowledged to it; known: also those reported by peers
 	granted    knowledge                  // own commits that held, pinned or sold a seat
-	contact    map[*process]time.Duration // reachable peers, with the start of the uninterrupted contact
+	contact    map[*process]time.Duration // reachable peers, and since when without interruption
 	memory     map[seatKey]heldSale       // pinned and sold seats of the partitions that it serves
 	discarded  []movement                 // sales dropped from memory that it must still report as evidence
 	registered bool                       // the promoted copy has its recent session but lacks one of its commits
@@ -64,7 +65,7 @@ type heldSale struct {
 	tenure owner.PartEpoch
 }
 
-// epochTruth is the checker's ground truth about one epoch of a process's connections.
+// epochTruth is the checker's ground truth about one epoch of a process's database connections.
 type epochTruth struct {
 	process     *process
 	ledger      *Ledger
@@ -131,7 +132,8 @@ func (c *lossChecker) observeNetwork() {
 	}
 }
 
-// delayed records a message that is slow enough to miss a request's deadline, which interrupts the contact.
+// delayed records a message that is slow enough to miss a request's deadline. The delay counts as an interruption of
+// the connectivity between p and q.
 func (c *lossChecker) delayed(p, q *process, delay time.Duration) {
 	for _, pair := range [2][2]*process{{p, q}, {q, p}} {
 		if since, ok := pair[0].truth.contact[pair[1]]; ok {
@@ -140,19 +142,19 @@ func (c *lossChecker) delayed(p, q *process, delay time.Duration) {
 	}
 }
 
-// reaches reports whether p has been able to reach q continuously since from.
+// reaches reports whether p has been able to reach q continuously since the given time.
 func reaches(p, q *process, from time.Duration) bool {
 	since, ok := p.truth.contact[q]
 	return p == q || ok && since <= from
 }
 
-// dialed records the first call of an epoch.
+// dialed records the first database call of a connection epoch.
 func (c *lossChecker) dialed(p *process, conn *conn) {
 	s := conn.server
 	c.epochs[conn] = &epochTruth{process: p, ledger: s.ledger, newTimeline: s.ledger.timeline != s.timeline}
 }
 
-// barrierBegins records the commits known to each process when p starts to collect marks.
+// barrierBegins records the commits known to each process when p starts to collect the witnesses' marks.
 func (c *lossChecker) barrierBegins(p *process) {
 	e := c.epochs[p.conn]
 	e.began, e.known = c.w.now, map[*process]knowledge{}
@@ -161,7 +163,8 @@ func (c *lossChecker) barrierBegins(p *process) {
 	}
 }
 
-// confirmed checks that no barrier passes on a ledger that is not halted while a witness knows of a loss (H1).
+// confirmed runs when p passes its barrier. It checks that the ledger is halted if any witness knows of a lost commit
+// (H1).
 func (c *lossChecker) confirmed(p *process) {
 	e := c.epochs[p.conn]
 	l := e.ledger
@@ -186,8 +189,8 @@ func (c *lossChecker) confirmed(p *process) {
 	}
 }
 
-// flushAcknowledged records a flush whose result p passes to its core, and checks that p grants no seat on one server
-// after it has been a witness for sales on another (H1).
+// flushAcknowledged records a flush whose result p passes to its core. It also checks H1: once p has been a witness for
+// sales on one Postgres server, it must not grant a seat on another.
 func (c *lossChecker) flushAcknowledged(p *process, conn *conn, b *owner.Batch, results FlushResult) {
 	e, l := c.epochs[conn], conn.server.ledger
 	granted := false
@@ -242,8 +245,8 @@ func (c *lossChecker) loaded(p *process, tenures []owner.PartEpoch, segments []o
 	}
 }
 
-// tenureEnded removes a partition from the checker's copy of the process's memory. The process must still report its
-// sales as evidence, unless a running server that has those sales ended the ownership.
+// tenureEnded removes a partition from the checker's copy of the process's memory. The process must still report the
+// partition's sales as evidence of a loss, unless its ownership was ended by a running server that has those sales.
 func (c *lossChecker) tenureEnded(p *process, tenure owner.PartEpoch) {
 	for key, sale := range p.truth.memory {
 		if sale.tenure != tenure {
@@ -257,14 +260,14 @@ func (c *lossChecker) tenureEnded(p *process, tenure owner.PartEpoch) {
 	}
 }
 
-// owns reports whether tenure is the partition's current epoch and its session is live.
+// owns reports whether the given epoch is the partition's current one and the owner's session is live.
 func (l *Ledger) owns(tenure owner.PartEpoch) bool {
 	row := l.part(tenure.Part)
 	return row.epoch == tenure.Epoch && l.live(row.session)
 }
 
-// applied checks an operation that a flush has written: nothing is sold during a halt (H2), and no lost sale is sold
-// again after the recovery (H4).
+// applied checks an operation that a flush has written. Nothing may be sold during a halt (H2), and no seat whose sale
+// was lost may be resold after the recovery (H4).
 func (c *lossChecker) applied(op *stock.Op) {
 	if !leadsToSale(op.Kind) {
 		return
@@ -292,14 +295,14 @@ func (c *lossChecker) rejected(op *stock.Op) {
 	}
 }
 
-// orderMoved checks that no payment begins and no order is decided or issued during a halt (H2).
+// orderMoved checks that no payment begins, and no order is marked as paid or issued, during a halt (H2).
 func (c *lossChecker) orderMoved(o *Order) {
 	if c.w.ledger.halted && (o.State == steps.Paying || o.State == steps.Paid || o.State == steps.Issued) {
 		c.w.fail("H2: order %.8v becomes %v during a halt", o.ID, o.State)
 	}
 }
 
-// halted checks that a halt has a cause (H3). It runs in the transaction that halts.
+// halted checks that a halt of sales has a cause (H3). It runs in the transaction that sets the halt.
 func (c *lossChecker) halted(p *process, conn *conn, reason string, forSilence bool) {
 	c.everHalted = true
 	if !forSilence {
@@ -319,8 +322,9 @@ func (c *lossChecker) halted(p *process, conn *conn, reason string, forSilence b
 	}
 }
 
-// recovering checks that the evidence has each lost sale that a surviving process had in memory (H4). The recovery
-// waits only for processes with a live session, and cannot distinguish two processes of one node.
+// recovering runs when the recovery starts. It checks that the stored evidence includes each lost sale that a surviving
+// process had in memory (H4). The recovery waits only for processes with a live session, and cannot distinguish two
+// processes of one node.
 func (c *lossChecker) recovering() {
 	l := c.w.ledger
 	c.w.seen[SawRecovery]++

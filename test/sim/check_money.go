@@ -7,8 +7,8 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// refunded records a refund of the given seats of an order, or of all its seats if none are given. They may now be
-// resold.
+// refunded records a refund of the given seats of an order, or of all its seats if none are given. The seats may then
+// be resold.
 func (c *checker) refunded(id uuid.UUID, seats []stock.SeatID) {
 	c.ended[id] = true
 	if len(seats) == 0 {
@@ -59,8 +59,8 @@ func (c *checker) checkCapture(id uuid.UUID) {
 	}
 }
 
-// paymentClosed checks that a payment that a node records as failed is failed or voided at the provider. The failure
-// releases the order's seats, so the buyer must no longer be able to pay for them.
+// paymentClosed runs when a node records a payment as failed. It checks that the payment is also failed or voided at
+// the provider. The failure releases the order's seats, so the buyer must no longer be able to pay for them.
 func (c *checker) paymentClosed(p *steps.Payment) {
 	if state := c.w.provider.payments[p.ProviderRef].state; state != steps.PaymentFailed && state != steps.PaymentVoided {
 		c.w.fail("M4: a payment of order %.8v is recorded as failed while it is %s at the provider", p.OrderID, state)
@@ -73,7 +73,7 @@ func (c *checker) seeksSeats(o *Order) bool {
 	return r != nil && r.Open() && c.w.ledger.holds[o.Hold].state != holdHeld
 }
 
-// adopted checks that the hold adopted by an order contains the seat of each order line (M2).
+// adopted checks that the replacement hold of an order that was paid late contains the seat of each order line (M2).
 func (c *checker) adopted(id uuid.UUID, code int32) {
 	if code > adoptedBefore {
 		return

@@ -7,8 +7,8 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// soldOutMasks returns the set of allocation masks under which the ledger has nothing left to sell in a seated segment
-// or an area. Bit m represents mask m.
+// soldOutMasks returns the allocation masks for which a seated segment or an area is sold out in the ledger. The result
+// is a bit set: bit m is set if the allocations in mask m have nothing left to sell.
 func (c *checker) soldOutMasks(primary segmentKey) (masks uint64) {
 	var unsold [allocations]int32
 	for _, s := range c.w.ledger.areaOf(primary.event, primary.no) {
@@ -37,9 +37,9 @@ func (c *checker) recordSoldOut(s *segmentRow) {
 	c.wasSoldOut[primary] |= c.soldOutMasks(primary)
 }
 
-// soldOutReported checks a "sold out" result of placement against each segment that could serve the request. The result
-// may come from caches, so the segment need only have been sold out at some point (S1). During probeSoldOut it must be
-// sold out now (S2).
+// soldOutReported checks a "sold out" result from package placement against each segment that could serve the request.
+// The result may come from caches, so the segment need only have been sold out at some earlier time (S1). During
+// probeSoldOut, the segment must currently be sold out (S2).
 func (c *checker) soldOutReported(cmd *stock.Command) {
 	if cmd.Segment == 0 {
 		c.w.seen[SawEventSoldOut]++

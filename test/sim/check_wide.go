@@ -82,8 +82,8 @@ func (c *checker) wideCommitted(hold *stock.WideHold, code int32) {
 	c.checkAllSeatsHeld(hold.ID)
 }
 
-// checkAllSeatsHeld checks that a committed multi-segment hold has all its seats under its current try, and that none
-// is promised to another hold.
+// checkAllSeatsHeld checks that a committed multi-segment hold acquired all its seats in its current attempt, and that
+// none of them is guaranteed to another hold.
 func (c *checker) checkAllSeatsHeld(id uuid.UUID) {
 	h := c.w.ledger.holds[id]
 	n := map[stock.SegmentNo]int32{}
@@ -112,8 +112,8 @@ func (c *checker) checkAllSeatsHeld(id uuid.UUID) {
 	c.checkDocumentSeats(h)
 }
 
-// checkDocumentSeats checks that each identity document of a committed hold is assigned to a distinct seat of the leg
-// that it was sent with (I7).
+// checkDocumentSeats checks that each identity document of a committed hold is assigned to a distinct seat, in the
+// sub-hold that the document was sent with (I7).
 func (c *checker) checkDocumentSeats(h *holdRow) {
 	stand := map[stock.SeatID]bool{}
 	for _, leg := range c.w.wides[h.ID].Legs {
@@ -160,7 +160,8 @@ func (c *checker) wideOrdered(id uuid.UUID, code int32) {
 	c.checkAllSeatsHeld(id)
 }
 
-// wideFollowed checks a multi-segment hold that the owner of a leg may have dropped or expired.
+// wideFollowed checks the state change of a multi-segment hold after the owner of one of its sub-holds has polled it.
+// The poll may have dropped or expired the hold.
 func (c *checker) wideFollowed(before, after stock.WideRow) {
 	if before == after {
 		return
@@ -179,8 +180,8 @@ func (c *checker) wideFollowed(before, after stock.WideRow) {
 	}
 }
 
-// checkLeg checks that a leg is taken only for the hold's current try, and is not freed while the hold or its order
-// needs it.
+// checkLeg checks that a sub-hold (leg) is acquired only for the current attempt of its multi-segment hold, and is not
+// freed while the hold or its order needs it.
 func (c *checker) checkLeg(op *stock.Op) {
 	h := c.w.ledger.holds[op.Hold]
 	if op.Kind == stock.KindLeg {

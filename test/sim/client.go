@@ -77,8 +77,8 @@ func (c *client) requestHold() {
 	})
 }
 
-// documents returns the document quotas for a range of the client's tickets, starting at index from. Only even-numbered
-// clients use documents. Clients share them, and one document may cover two tickets.
+// documents returns the identity document quotas for a range of the client's tickets, given by its first index and its
+// length. Only even-numbered clients use documents. Clients share documents, and one document may cover two tickets.
 func (c *client) documents(from, tickets int) (documents []stock.Quota) {
 	if c.no%2 > 0 {
 		return nil
@@ -252,8 +252,8 @@ func (c *client) pay(id uuid.UUID, try int) {
 	c.pollOrder(id, try, 8)
 }
 
-// pollOrder reads an order up to looks times. Depending on its state, the client retries the payment, abandons it or
-// requests a refund.
+// pollOrder reads an order repeatedly; the looks parameter limits the number of reads. Depending on the order's state,
+// the client retries the payment, abandons it or requests a refund.
 func (c *client) pollOrder(id uuid.UUID, try, looks int) {
 	w := c.w
 	w.after(w.between(60*time.Millisecond, 300*time.Millisecond), func() {

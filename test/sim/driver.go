@@ -91,8 +91,8 @@ func (p *process) applyFlush(e owner.SendFlush, fits []bool) FlushResult {
 	return results
 }
 
-// claim claims partitions in the ledger. Unless the plan sets allPartitions, those without stock are treated as owned
-// by a node outside the simulation.
+// claim claims ownership of partitions in the ledger. Unless the plan sets allPartitions, partitions without stock are
+// treated as owned by a node outside the simulation.
 func (p *process) claim(e owner.ClaimParts) {
 	w := p.w
 	var got []owner.Claim
@@ -128,7 +128,8 @@ func (p *process) claim(e owner.ClaimParts) {
 	})
 }
 
-// keepEarly saves the rows that the LoadBeforeBump mutant read during its claim, to replace the next load.
+// keepEarly saves the rows that the LoadBeforeBump mutant read during its claim. These stale rows replace the result of
+// the next load.
 func (p *process) keepEarly(loaded []owner.StoredSegment) {
 	if p.w.check.early == nil {
 		p.w.check.early = map[*process]map[segmentKey]owner.StoredSegment{}

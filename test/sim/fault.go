@@ -148,7 +148,8 @@ func (w *World) failOver() {
 	}
 }
 
-// replacePrimary stops the primary and, after a delay, starts a server for l. See newServer for the timeline.
+// replacePrimary stops the primary and, after a delay, starts a server for ledger l. The timeline parameter is as for
+// newServer.
 func (w *World) replacePrimary(l *Ledger, timeline string) {
 	d := &w.database
 	old := d.primary

@@ -19,8 +19,8 @@ const (
 	currentStandby          // nothing is lost, but the nodes are configured for asynchronous replication
 )
 
-// planLoss schedules the copy of the ledger that later replaces it: at a random time, or just before the next flush
-// that pins or sells a seat.
+// planLoss schedules a copy of the ledger, which later replaces the original and so loses commits. The copy is taken at
+// a random time, or just before the next flush that pins or sells a seat.
 func (w *World) planLoss() {
 	w.after(w.between(600*time.Millisecond, w.plan.chaos/2), func() {
 		if w.database.copyAtSale = !w.chance(4); !w.database.copyAtSale {
@@ -84,7 +84,8 @@ func (w *World) promote(l *Ledger) {
 	}
 }
 
-// splitPrimary starts a second primary. Each node's new connections reach it always, sometimes or rarely.
+// splitPrimary causes a split brain by starting a second primary. Depending on the node, new connections reach it
+// always, sometimes or rarely.
 func (w *World) splitPrimary(l *Ledger) {
 	w.seen[SawTwoPrimaries]++
 	d := &w.database
@@ -118,7 +119,8 @@ func (w *World) stopSecondPrimary() {
 // operatorEvery is the interval at which the operator polls for a halt and for the nodes' reports.
 const operatorEvery = 100 * time.Millisecond
 
-// operate follows the runbook when sales are halted, usually once the other faults have ended.
+// operate simulates the operator, who follows the recovery runbook when sales are halted. The recovery usually starts
+// after the other faults have ended.
 func (w *World) operate() {
 	w.after(operatorEvery, w.operate)
 	d := &w.database
@@ -190,8 +192,9 @@ func (w *World) endAfterLoss() {
 	}
 }
 
-// holdFreeSeats requests every free, quarantined seat of a segment, and one free seat that is not quarantined. That
-// seat stays in pending and is retried until the ledger shows it as taken. In an area, it requests one unit.
+// holdFreeSeats requests every free, quarantined seat of a segment, and one free seat that is not quarantined. The
+// latter stays in the pending map, and is requested again until the ledger shows it as taken. For an area,
+// holdFreeSeats requests one unit.
 func (c *client) holdFreeSeats(s *segmentRow, pending map[seatKey]bool) {
 	w := c.w
 	hold := func(ask stock.Ask, then func(response, time.Duration)) {

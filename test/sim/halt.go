@@ -17,8 +17,8 @@ type ledgerView struct {
 	server     *server // nil before the first check
 }
 
-// observeLedger acts on the result of a check. If the ledger is no longer the one that memory was loaded from, the
-// process saves its evidence and reloads everything.
+// observeLedger acts on the result of a check for lost commits. If the ledger is no longer the one that the process
+// loaded its memory from, the process saves its in-memory sales as evidence and reloads everything.
 func (p *process) observeLedger(s *snapshot, server *server) {
 	last, next := p.view, ledgerView{s.Generation, s.Halted, server}
 	if last == next {
@@ -39,7 +39,7 @@ func (p *process) observeLedger(s *snapshot, server *server) {
 	}
 }
 
-// leadsToSale reports whether a halt rejects operations of this kind.
+// leadsToSale reports whether operations of this kind lead to a sale, and are therefore rejected during a halt.
 func leadsToSale(kind stock.Kind) bool {
 	return kind == stock.KindHold || kind == stock.KindLeg || kind == stock.KindOrder || kind == stock.KindPin ||
 		kind == stock.KindSell
@@ -59,7 +59,8 @@ func (e *evidence) add(sales []stock.Sale) {
 	e.version++
 }
 
-// protectEvidence copies the sales that an input is about to discard, unless the ledger is known to have them.
+// protectEvidence saves, as evidence of a possible loss, the sales that the input will remove from the core's memory.
+// It does nothing if the ledger is known to have those sales.
 func (p *process) protectEvidence(in owner.Input) {
 	if p.w.mutant == EvidenceUnprotected {
 		return
@@ -82,7 +83,8 @@ func (p *process) protectEvidence(in owner.Input) {
 	}
 }
 
-// reportEvidence stores the evidence if a report is due, and frees it unless sales are halted.
+// reportEvidence writes the process's evidence of lost sales to the ledger if a report is due. If no report is due and
+// sales are not halted, it discards the in-memory evidence.
 func (p *process) reportEvidence() {
 	e := &p.evidence
 	if e.reporting || !p.conn.confirmed {

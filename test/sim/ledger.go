@@ -17,11 +17,12 @@ import (
 )
 
 // Ledger is a simple in-memory model of the Postgres ledger; a differential test checks that the two agree. Each method
-// is one atomic transaction. Package ledger tests that the real ones are equally atomic under concurrency.
+// is one atomic transaction. Package ledger tests that the real transactions are equally atomic under concurrency.
 type Ledger struct {
 	// Clock returns the database time in Unix microseconds. It is required.
 	Clock func() int64
-	// Digest returns the digest of one work of a batch, for the hash chain. If it is nil, a simplified encoding is used.
+	// Digest returns the hash chain digest of b.Works[work], one partition's part of a batch. If Digest is nil, a
+	// simplified encoding is used.
 	Digest func(b *owner.Batch, work int) []byte
 
 	// OrphanGrace is the delay in milliseconds before an unknown payment is reversed, because its webhook may arrive
@@ -191,8 +192,8 @@ func NewLedger(clock func() int64) *Ledger {
 	}
 }
 
-// AddSegment puts a segment on sale. places is the number of seats or, for an area, the units of this shard. home is
-// the area's primary segment.
+// AddSegment puts a segment on sale. The places parameter is the number of seats or, for an area, the number of units
+// in this shard. The home parameter is the area's primary segment.
 func (l *Ledger) AddSegment(ref owner.SegmentRef, home stock.SegmentNo, area bool, places int32) {
 	s := &segmentRow{ref: ref, home: home, area: area, opened: places, capacity: places, seats: map[int32]*seatRow{},
 		live: map[uuid.UUID]*holdRow{}, places: map[stock.Allocation]int32{}}
@@ -223,8 +224,8 @@ func (l *Ledger) SessionOpen(node string, run uuid.UUID, ttl int64) int64 {
 	return l.lastSess
 }
 
-// SessionRenew writes a session's row, and extends the session if it is still alive. It writes nothing and returns the
-// zero Session if the row is missing or has fewer renewals than last.
+// SessionRenew writes a session's row, and extends the session if it is still alive. If the row is missing or has fewer
+// renewals than the last acknowledged session, SessionRenew writes nothing and returns the zero Session.
 func (l *Ledger) SessionRenew(last witness.Session, ttl int64) (renewed witness.Session, alive bool) {
 	s := l.sessions[last.ID]
 	if s == nil || s.run != last.Run || s.renewals < last.Renewals {
@@ -237,7 +238,7 @@ func (l *Ledger) SessionRenew(last witness.Session, ttl int64) (renewed witness.
 	return witness.Session{ID: last.ID, Run: s.run, Renewals: s.renewals}, alive
 }
 
-// SessionEnd ends a session if it belongs to the given run.
+// SessionEnd ends a session if it belongs to the process with the given run ID.
 func (l *Ledger) SessionEnd(id int64, run uuid.UUID) {
 	if s := l.sessions[id]; s != nil && s.run == run {
 		s.dead = true
@@ -249,8 +250,8 @@ func (l *Ledger) live(id int64) bool {
 	return s != nil && !s.dead && s.expires > l.Clock()
 }
 
-// Claim assigns to session those partitions that are unowned, have an expired session, or already belong to node. It
-// skips partitions that a flush has locked.
+// Claim assigns partitions to the given session if they are unowned, have an expired session, or already belong to the
+// given node. It skips partitions that a flush has locked.
 func (l *Ledger) Claim(session int64, node string, parts []stock.PartitionID) []owner.Claim {
 	if !l.live(session) {
 		return nil
@@ -291,8 +292,8 @@ func (l *Ledger) Release(session int64, parts []owner.PartRelease) {
 	}
 }
 
-// Load returns the segments of the given partitions, omitting past events unless they have held or pinned seats. If
-// only is not nil, it selects the segments instead.
+// Load returns the segments of the given partitions, omitting past events unless they have held or pinned seats. If a
+// non-nil list of segments is given, Load returns just those segments of the partitions, even for past events.
 func (l *Ledger) Load(parts []stock.PartitionID, only []owner.SegmentRef) []owner.StoredSegment {
 	var loaded []owner.StoredSegment
 	for _, s := range l.sortedSegments() {
@@ -359,7 +360,7 @@ func loadedHold(h *holdRow) owner.StoredHold {
 
 func byID(a, b uuid.UUID) int { return bytes.Compare(a[:], b[:]) }
 
-// Hold returns a hold's row and its seats. found is false if the hold never existed.
+// Hold returns a hold's row and its seats. The last result is false if the hold never existed.
 func (l *Ledger) Hold(id uuid.UUID) (row owner.StoredHold, seats []stock.SeatRow, found bool) {
 	h := l.holds[id]
 	if h == nil {

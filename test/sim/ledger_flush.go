@@ -29,13 +29,14 @@ type flushOp struct {
 	work, row int
 }
 
-// FlushResult is the outcome of each work in a batch. Resent marks the works that had been applied before.
+// FlushResult holds the outcome of each owner.Work in a batch. The Resent field marks those that had been applied
+// before.
 type FlushResult struct {
 	Works  []owner.WorkResult
 	Resent []bool
 }
 
-// PassesFence reports, for each work of the batch, whether its session, epoch and sequence number are current.
+// PassesFence reports, for each owner.Work in the batch, whether its session, epoch and sequence number are current.
 func (l *Ledger) PassesFence(b *owner.Batch) []bool {
 	fits := make([]bool, len(b.Works))
 	for i := range b.Works {
@@ -71,8 +72,8 @@ func (l *Ledger) flushFenced(b *owner.Batch, fits []bool) (FlushResult, error) {
 	return f.result(), nil
 }
 
-// fence accepts the works that pass the fencing check. A work that was applied before gets its recorded outcomes, and
-// the rest are fenced.
+// fence accepts each owner.Work that passes the fencing check. One that was applied before gets its recorded outcomes.
+// The rest are rejected as fenced.
 func (f *flush) fence(fits []bool) {
 	for i := range f.batch.Works {
 		w := &f.batch.Works[i]
@@ -128,8 +129,8 @@ func (f *flush) checkIdempotencyKeys() error {
 	return nil
 }
 
-// checkLiveHolds rejects extend, release, expire and order operations whose hold is not live, and expiries that are
-// early.
+// checkLiveHolds rejects extend, release, expire and order operations whose hold is not live. It also rejects an expiry
+// before the hold's deadline.
 func (f *flush) checkLiveHolds() error {
 	for i := range f.ops {
 		op := &f.ops[i]
@@ -369,8 +370,8 @@ func (l *Ledger) insertOrder(n *stock.NewOrder, h *holdRow, now int64) {
 	h.Order = n.ID
 }
 
-// appendChain appends a hash chain row for each applied work. It also deletes the idempotency keys of operations with a
-// retryable outcome.
+// appendChain appends a hash chain row for each applied owner.Work. It also deletes the idempotency keys of operations
+// with a retryable outcome.
 func (f *flush) appendChain() error {
 	for i := range f.ops {
 		op := &f.ops[i]
@@ -410,7 +411,7 @@ func (f *flush) digestOf(i int) []byte {
 	return workDigest(f.batch, &f.batch.Works[i])
 }
 
-// markOf returns the mark of one work of a flush.
+// markOf returns the witness mark that identifies the commit of w, one partition's part of batch b.
 func markOf(b *owner.Batch, w *owner.Work) witness.Flush {
 	return witness.Flush{Part: int32(w.Part), Seq: w.Seq, Batch: b.ID, Digest: string(workDigest(b, w))}
 }

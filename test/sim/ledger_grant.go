@@ -31,7 +31,7 @@ func (l *Ledger) GrantsUntaken() []stock.Untaken {
 	return left
 }
 
-// areaOf returns all segments whose primary segment is home.
+// areaOf returns all shards of the area with the given primary segment.
 func (l *Ledger) areaOf(event stock.EventID, home stock.SegmentNo) []*segmentRow {
 	return slices.DeleteFunc(l.sortedSegments(), func(s *segmentRow) bool {
 		return s.ref.Event != event ||

@@ -13,7 +13,7 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// Epoch increments for a claim during a halt and for the recovery.
+// The amounts by which a partition's epoch jumps: on a claim during a halt, and on recovery.
 const (
 	haltJump     = 1024
 	recoveryJump = 1 << 20
@@ -51,14 +51,14 @@ type evidenceKey struct {
 	attempt int32
 }
 
-// snapshot holds the rows that a process reads to check marks.
+// snapshot holds the rows that a process reads to verify that the ledger still has the commits in its witness marks.
 type snapshot struct {
 	witness.Ledger
 	server, timeline string
 	verified         bool
 }
 
-// read returns the identity and the rows that marks refer to.
+// read returns the ledger's identity and the rows that the given witness marks refer to.
 func (l *Ledger) read(marks []witness.Marks) snapshot {
 	s := snapshot{Ledger: witness.Ledger{ID: ledgerID, Generation: l.generation, Halted: l.halted},
 		server: l.server, timeline: l.timeline, verified: l.witnessesFrom == 0}
@@ -76,7 +76,8 @@ func (l *Ledger) read(marks []witness.Marks) snapshot {
 	return s
 }
 
-// recordServer records a new run of Postgres. Sessions that expire within window of the newest become its witnesses.
+// recordServer records that a new Postgres server process serves the ledger. The server's witnesses are the sessions
+// whose expiry is within the given window of the latest expiry.
 func (l *Ledger) recordServer(s *server, window time.Duration) {
 	if l.server == s.name {
 		return
@@ -115,7 +116,7 @@ func (l *Ledger) verifyServer(s *server) {
 	}
 }
 
-// halt halts sales. It returns false if they are already halted or generation is stale.
+// halt halts sales. It returns false if sales are already halted or the given generation is stale.
 func (l *Ledger) halt(generation int64) bool {
 	if l.halted || l.generation != generation {
 		return false
@@ -124,7 +125,7 @@ func (l *Ledger) halt(generation int64) bool {
 	return true
 }
 
-// rejectHalted rejects the operations that lead to a sale during a halt, and for seats in quarantine.
+// rejectHalted rejects the operations that lead to a sale if sales are halted or if their seats are in quarantine.
 func (f *flush) rejectHalted() error {
 	for i := range f.ops {
 		op := &f.ops[i]
@@ -145,7 +146,8 @@ func (f *flush) rejectHalted() error {
 	return nil
 }
 
-// blocks reports whether op moves one of the quarantined seats, other than to sell it to its own order and attempt.
+// blocks reports whether op changes one of the quarantined seats. Selling such a seat to its original order and payment
+// attempt is exempt.
 func blocks(seats []evidenceKey, op *stock.Op) bool {
 	return slices.ContainsFunc(seats, func(q evidenceKey) bool {
 		return q.movedBy(op) && (op.Kind != stock.KindSell || q.order != op.Order || q.attempt != op.Attempt)
@@ -162,20 +164,21 @@ func (l *Ledger) seat(k seatKey) *seatRow {
 	return l.segments[segmentKey{k.event, k.seat.Segment()}].seats[k.seat.Index()]
 }
 
-// needsQuarantine reports whether a lost pin or sale is of a numbered seat that is not sold to its order.
+// needsQuarantine reports whether the seat of a lost pin or sale must be quarantined: it is a numbered seat, and the
+// ledger has not sold it to the same order.
 func (l *Ledger) needsQuarantine(e evidenceKey) bool {
 	return !l.segments[segmentKey{e.event, e.seat.Segment()}].area &&
 		(l.seat(e.seatKey).State != stock.Sold || l.seat(e.seatKey).Order != e.order)
 }
 
-// withheld reports whether a seat is free in the ledger, and off sale in its owner's memory.
+// withheld reports whether a seat is free in the ledger but kept off sale in its owner's memory.
 func (l *Ledger) withheld(k seatKey) bool {
 	return slices.ContainsFunc(l.quarantine, func(q evidenceKey) bool { return q.seatKey == k }) &&
 		l.seat(k).State == stock.Available
 }
 
-// storeEvidence stores the sales whose movement the journal lacks, and records the node's report. It returns the number
-// of new rows.
+// storeEvidence stores, as evidence of a loss, the given sales that are missing from the journal. It records that the
+// node has reported, and returns the number of new rows.
 func (l *Ledger) storeEvidence(node string, sales []stock.Sale) int {
 	before := len(l.evidence)
 	for _, s := range sales {
@@ -188,7 +191,8 @@ func (l *Ledger) storeEvidence(node string, sales []stock.Sale) int {
 	return len(l.evidence) - before
 }
 
-// allReported reports whether each node with a live session has stored its evidence in this generation.
+// allReported reports whether each node with a live session has stored its evidence of lost sales in the current
+// generation.
 func (l *Ledger) allReported() bool {
 	for id, s := range l.sessions {
 		if l.live(id) && l.reports[s.node] != l.generation {

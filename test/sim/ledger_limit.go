@@ -44,7 +44,8 @@ func (f *flush) applyLimits() error {
 	return nil
 }
 
-// addQuota adds seats, which may be negative, to the counters of quotas. Zero only creates missing counters.
+// addQuota adds a number of seats, which may be negative, to the counter of each purchase limit. Adding zero only
+// creates the missing counters.
 func (l *Ledger) addQuota(event stock.EventID, quotas []stock.Quota, seats int32) {
 	for _, q := range quotas {
 		key := quotaKey{event, q.Dimension, q.Key}
@@ -120,8 +121,9 @@ func (l *Ledger) releaseUnsoldQuota(h *holdRow) {
 
 func isDocument(q stock.Quota) bool { return q.Dimension == stock.DimensionDocument }
 
-// assignDocuments stores the seats of a leg's documents in the hold's row, each in the first unassigned entry with that
-// key. If a document has no such entry, it changes nothing and returns false.
+// assignDocuments records in the hold's row which seat each identity document of a sub-hold covers. Each document takes
+// the first unassigned quota entry with its key. If a document has no such entry, assignDocuments changes nothing and
+// returns false.
 func (l *Ledger) assignDocuments(h *holdRow, documents []stock.Quota) bool {
 	quotas := slices.Clone(h.Quotas) // loaded copies of the row share the old slice
 	for _, d := range documents {

@@ -32,7 +32,8 @@ func (m *moveRow) sum() (n int32) {
 	return n
 }
 
-// takeSteps records each move step once and updates area allocations. writeSeats moves numbered seats.
+// takeSteps records each step of an allocation move once, and updates the allocations of areas. Numbered seats are
+// moved by writeSeats instead.
 func (f *flush) takeSteps() error {
 	for i := range f.ops {
 		op := &f.ops[i]
@@ -55,7 +56,7 @@ func (f *flush) takeSteps() error {
 	return nil
 }
 
-// allot adds n units of an area to allocation a. Units moved to stock.Outside reduce the area's capacity.
+// allot adds n units of an area to the given allocation. Units moved to stock.Outside reduce the area's capacity.
 func (s *segmentRow) allot(a stock.Allocation, n int32) {
 	switch {
 	case a == stock.Outside:

@@ -37,7 +37,7 @@ type Fact struct {
 	Amount        int64
 }
 
-// Verdict is the result of applying a Fact. Again is set if the fact was a duplicate.
+// Verdict is the result of applying a payment provider's event. The Again field is set if the event was a duplicate.
 type Verdict struct {
 	Code  int16
 	Again bool
@@ -58,7 +58,8 @@ func (l *Ledger) move(o *Order, to steps.State, event string, attempt int32, unt
 	return nil
 }
 
-// OrderMove changes an order's state. It returns false if the order is not in state from or has a later attempt.
+// OrderMove changes an order's state. It returns false if the order is not in the expected state (the from parameter)
+// or has begun a later payment attempt.
 func (l *Ledger) OrderMove(id uuid.UUID, from, to steps.State, event string, attempt int32,
 	until, now int64) (bool, error) {
 	o := l.orders[id]
@@ -83,8 +84,8 @@ func (l *Ledger) OrderExpire(id uuid.UUID, from steps.State, attempt int32, now 
 	return true, nil
 }
 
-// beginGrace is how long after its hold's maximum deadline an order may still start a payment, in milliseconds. A new
-// owner may have extended the hold.
+// beginGrace is how long after its hold's maximum deadline an order may still start a payment, in milliseconds. The
+// grace period exists because a new owner may have extended the hold.
 const beginGrace = 3000
 
 // PaymentBegin moves a pending order to the paying state and returns the new attempt number.
@@ -159,7 +160,7 @@ func (l *Ledger) Take(facts []Fact, now int64) ([]Verdict, error) {
 	return l.take(facts, pins, now)
 }
 
-// take is Take with precomputed pin counts, so that a mutant can supply stale ones.
+// take is like Ledger.Take but uses precomputed pin counts, so that a mutant can supply stale ones.
 func (l *Ledger) take(facts []Fact, pins map[uuid.UUID]int, now int64) ([]Verdict, error) {
 	out := make([]Verdict, len(facts))
 	for i, f := range facts {
@@ -258,7 +259,7 @@ func (l *Ledger) decide(o *Order, p *Payment, attempt int32, pins int, now int64
 	return steps.FactPaid, l.move(o, steps.Paid, steps.EventPayOK, attempt, 0, now)
 }
 
-// pinned returns the number of the order's seats that are pinned to attempt.
+// pinned returns the number of the order's seats that are pinned to the given payment attempt.
 func (l *Ledger) pinned(o *Order, attempt int32) (n int) {
 	for _, line := range o.Lines {
 		seat := l.segments[segmentKey{o.Event, line.Seat.Segment()}].seats[line.Seat.Index()]
@@ -269,8 +270,8 @@ func (l *Ledger) pinned(o *Order, attempt int32) (n int) {
 	return n
 }
 
-// reversePayment enqueues the reversal of a payment that paid for no order: a void if it is only authorised, otherwise
-// a single refund of amount.
+// reversePayment enqueues the reversal of a payment that paid for no order. A payment that is only authorised is
+// voided; a captured one gets a single refund of the given amount.
 func (l *Ledger) reversePayment(p *Payment, captured bool, amount, now int64) {
 	if !captured {
 		l.enqueueJob(Job{Dedup: "void:" + p.ID.String(), Topic: steps.TopicVoid, Due: now,

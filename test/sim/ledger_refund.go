@@ -22,7 +22,7 @@ type eventRow struct {
 	returned  bool      // the mass refund has finished
 }
 
-// Refund is a refund of order lines or, if Lines is false, of a payment that paid for no order.
+// Refund is a refund of order lines. If the Lines field is false, it instead refunds a payment that paid for no order.
 type Refund struct {
 	ID, Payment, Order uuid.UUID
 	Fingerprint        uuid.UUID // of the request
@@ -249,8 +249,8 @@ func (l *Ledger) MassRefundsOpen() (open []stock.EventID) {
 	return open
 }
 
-// MassRefundStep refunds up to limit orders of a cancelled event, starting after the given ID. It returns the last
-// order's ID, or the zero ID if none are left.
+// MassRefundStep refunds the next batch of a cancelled event's orders: at most the given number, starting after the
+// given order ID. It returns the last order's ID, or the zero ID if none are left.
 func (l *Ledger) MassRefundStep(event stock.EventID, after uuid.UUID, limit int, now int64) (uuid.UUID, error) {
 	s := l.events[event]
 	if !s.cancelled || s.returned {

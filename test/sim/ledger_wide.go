@@ -60,8 +60,8 @@ func (l *Ledger) recordRejection(r stock.Request, code stock.Code, outcome stock
 	}
 }
 
-// WideBegin starts a try of a hold that is new, dropped or overdue. It returns the try number, 0 if another try is in
-// progress, or a negated outcome.
+// WideBegin starts an attempt to acquire a multi-segment hold that is new, dropped or timed out. It returns the
+// attempt's number, 0 if another attempt is in progress, or a negated stock.Outcome.
 func (l *Ledger) WideBegin(w *stock.WideHold, part stock.PartitionID, tryFor time.Duration) int32 {
 	if code := l.insertKey(w.Request, stock.KindHold, w.ID, noID); code != wideDone {
 		return -code
@@ -99,7 +99,8 @@ func (l *Ledger) WideBegin(w *stock.WideHold, part stock.PartitionID, tryFor tim
 	return try
 }
 
-// hasSeats reports whether seats are distinct, match the hold's quantity, and are all held under its current try.
+// hasSeats reports whether the given seats are distinct, match the hold's quantity, and are all held by its current
+// attempt.
 func (l *Ledger) hasSeats(h *holdRow, seats []stock.SeatID) bool {
 	seats = slices.Clone(seats)
 	slices.Sort(seats)
@@ -113,7 +114,7 @@ func (l *Ledger) hasSeats(h *holdRow, seats []stock.SeatID) bool {
 	return n == h.Quantity && int32(len(seats)) == h.Quantity
 }
 
-// WideCommit marks a multi-segment hold as held if the try is current and has all its seats.
+// WideCommit marks a multi-segment hold as held if the given attempt is current and has acquired all its seats.
 func (l *Ledger) WideCommit(id uuid.UUID, try int32, seats []stock.SeatID, deadline,
 	maxExpires int64, r stock.Request) int32 {
 	if code := l.insertKey(r, stock.KindHold, id, noID); code != wideDone {
@@ -134,7 +135,8 @@ func (l *Ledger) WideCommit(id uuid.UUID, try int32, seats []stock.SeatID, deadl
 	return wideDone
 }
 
-// WideDrop abandons a try and reports whether it did. If overdue is set, the try must have timed out.
+// WideDrop abandons an attempt to acquire a multi-segment hold, and reports whether it did. If the overdue parameter is
+// true, it does so only if the attempt has timed out.
 func (l *Ledger) WideDrop(id uuid.UUID, try int32, overdue bool) bool {
 	h := l.holds[id]
 	if h == nil || h.state != holdTrying || h.try != try || overdue && h.until > l.Clock() {
@@ -165,7 +167,7 @@ func (l *Ledger) WideExtend(id uuid.UUID, deadline int64, r stock.Request) int32
 	return wideDone
 }
 
-// WideEnd releases a multi-segment hold or, if expire is set, expires it.
+// WideEnd releases a multi-segment hold. If the expire parameter is true, it marks the hold as expired instead.
 func (l *Ledger) WideEnd(id, ordered uuid.UUID, expire bool, r stock.Request, now int64) (int32, error) {
 	if code := l.insertKey(r, stock.KindRelease, id, ordered); code != wideDone {
 		return code, nil
@@ -231,7 +233,8 @@ func (l *Ledger) WideOrder(id uuid.UUID, n *stock.NewOrder, r stock.Request, now
 	return wideDone
 }
 
-// WideRow is the state of a multi-segment hold. Due is set if the hold or its try has timed out.
+// WideRow is the state of a multi-segment hold. The Due field is set if the hold, or the attempt to acquire it, has
+// timed out.
 type WideRow struct {
 	stock.WideRow
 	Due bool
@@ -254,8 +257,8 @@ func (l *Ledger) WideRows(ids []uuid.UUID) []WideRow {
 	return rows
 }
 
-// wideFollow drops or expires the given holds if they have timed out, and returns their states. The owners of legs poll
-// it.
+// wideFollow drops or expires the given multi-segment holds if they have timed out, and returns their states. The
+// owners of their sub-holds call it periodically.
 func (l *Ledger) wideFollow(ids []uuid.UUID, now int64) ([]stock.WideRow, error) {
 	for _, r := range l.WideRows(ids) {
 		switch {
@@ -275,7 +278,8 @@ func (l *Ledger) wideFollow(ids []uuid.UUID, now int64) ([]stock.WideRow, error)
 	return rows, nil
 }
 
-// WideLost returns the holds whose try has timed out. Their coordinator may have crashed before it took any leg.
+// WideLost returns the multi-segment holds whose current attempt has timed out. Their coordinator may have crashed
+// before it acquired any sub-hold.
 func (l *Ledger) WideLost() []uuid.UUID {
 	var ids []uuid.UUID
 	for id, h := range l.holds {
@@ -287,7 +291,8 @@ func (l *Ledger) WideLost() []uuid.UUID {
 	return ids
 }
 
-// checkLegs rejects taking a leg outside the hold's current try, and freeing a leg that the hold still needs.
+// checkLegs rejects operations that acquire a sub-hold (leg) outside its hold's current attempt, or that free a
+// sub-hold that the hold still needs.
 func (f *flush) checkLegs() error {
 	for i := range f.ops {
 		op := &f.ops[i]

@@ -184,7 +184,8 @@ func (t *task) LateAdopt(_ context.Context, id uuid.UUID, attempt int32, hold uu
 	})
 }
 
-// recordAdoption checks the result of adopting a hold, and reports whether the adoption succeeded.
+// recordAdoption checks the result of attaching a new hold to an order that was paid late, and reports whether it
+// succeeded.
 func (t *task) recordAdoption(id uuid.UUID, code int32, saw Scenario) bool {
 	t.w.check.adopted(id, code)
 	if code > adoptedBefore {

@@ -27,8 +27,8 @@ const (
 	exitDelay       = 50 * time.Millisecond
 )
 
-// process is one run of a node. It drives an owner.Core as stockd/node does, making the same calls in the same order
-// for each effect.
+// process is one simulated process of a node, from its start to its exit. It drives an owner.Core as stockd/node does,
+// making the same calls in the same order for each effect.
 type process struct {
 	w    *World
 	id   string // node ID
@@ -142,7 +142,8 @@ func (w *World) clockError() (bound time.Duration) {
 	return bound
 }
 
-// deliver runs do in the process. The call is deferred if the process is paused, and dropped if it is dead.
+// deliver runs the given function in the process. The call is deferred if the process is paused, and dropped if it is
+// dead.
 func (p *process) deliver(do func()) {
 	switch {
 	case p.dead:
@@ -259,8 +260,8 @@ func (p *process) resume() {
 	}
 }
 
-// transmit sends a message and runs arrive after the network delay. If the process is paused first, the message is sent
-// when it resumes.
+// transmit sends a message and runs the callback after the network delay. If the process is paused before sending, the
+// message is sent when it resumes.
 func (p *process) transmit(arrive func()) {
 	p.w.after(p.w.between(0, 100*time.Microsecond), func() {
 		if p.paused {

@@ -38,8 +38,8 @@ func (c *charge) balance() int64 {
 	return n
 }
 
-// call runs do at the provider and passes its result to then. After a timeout ok is false, and do may or may not have
-// run.
+// call runs the do function at the provider and passes its result to the then callback. After a timeout, the callback's
+// ok argument is false, and the function may or may not have run.
 func (b *provider) call(p *process, do func() bool, then func(done, ok bool)) {
 	answered := false
 	answer := func(done, ok bool) {
@@ -131,7 +131,8 @@ func (b *provider) resolvePayment(ref string) {
 	}
 }
 
-// sendWebhook delivers an event to a random node, and retries until a node commits it or tries are used up.
+// sendWebhook delivers an event to a random node. It retries until a node commits the event or the given number of
+// attempts is used up.
 func (b *provider) sendWebhook(f Fact, tries int) {
 	if tries == 0 {
 		return
@@ -210,7 +211,8 @@ type bankClient struct{ *task }
 
 var errBank = errors.New("the provider rejected the request")
 
-// invoke runs do at the provider. It returns errBank if do returns false, and errUnavailable after a timeout.
+// invoke runs the given function at the provider. It returns errBank if the function returns false, and errUnavailable
+// after a timeout.
 func (b bankClient) invoke(do func() bool) error {
 	var err error = errUnavailable
 	b.await(func(back func()) {
@@ -254,7 +256,8 @@ func (t *task) Capture(_ context.Context, p *steps.Payment) error {
 	return err
 }
 
-// CreatePayment creates a payment at the provider. In an eager task the buyer pays immediately, racing with the pins.
+// CreatePayment creates a payment at the provider. If t.eager is set, the buyer pays immediately, so that the payment
+// races with the pinning of the seats.
 func (t *task) CreatePayment(_ context.Context, _ *steps.Order, p *steps.Payment, _ string) error {
 	p.ProviderRef = p.ID.String()
 	return bankClient{t}.invoke(func() bool { t.w.provider.create(*p, t.eager); return true })

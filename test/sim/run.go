@@ -28,8 +28,8 @@ const settleTimeout = 14 * time.Second
 // ownedWithin is the time allowed after the faults for every partition to get an owner (L1).
 const ownedWithin = sessionTTL + 500*time.Millisecond
 
-// startedWithin is the time allowed for the same after a process starts. The first peers to notice the new process stop
-// claiming partitions that now belong to it.
+// startedWithin is the time allowed after a process starts for every partition to get an owner. A delay arises because
+// the first peers to notice the new process stop claiming the partitions that now belong to it.
 const startedWithin = 500 * time.Millisecond
 
 // Run simulates one seed. Tracing makes the run slower but does not change it.
@@ -103,8 +103,9 @@ func (w *World) simulate() {
 	}
 }
 
-// confirmedWithin is the time allowed, after the faults or its start, for a process to confirm its connections. It
-// covers one call timeout and two barriers that wait for a dead witness, the first in a stale epoch.
+// confirmedWithin is the time allowed for a process to confirm its database connections, measured from the end of the
+// faults or from the process's start. It covers one call timeout and two barriers that each wait for a dead witness.
+// The first of those barriers runs in a stale connection epoch.
 const confirmedWithin = callTimeout + 2*barrierWait + startedWithin
 
 // awaitBarriers runs until each process has confirmed its connections to the primary (L1).
@@ -120,8 +121,8 @@ func (w *World) awaitBarriers() {
 	}
 }
 
-// probeOwners sends each segment a command that needs a commit. An owner whose partition was claimed by a now dead
-// duplicate of its node discovers that only by flushing.
+// probeOwners sends each segment a command that needs a commit. This is needed when a duplicate process of a node has
+// claimed a partition and then died: the previous owner discovers that only by flushing.
 func (w *World) probeOwners() {
 	c := &client{w: w, no: len(w.clients), keepsRetrying: true}
 	w.clients = append(w.clients, c)
@@ -137,8 +138,8 @@ func (w *World) probeOwners() {
 	}
 }
 
-// sessionOverrun returns the most by which a session outlasts its TTL because it was renewed while the database clock
-// was ahead.
+// sessionOverrun returns the longest time by which any session outlasts its TTL. A session does so if it was renewed
+// while the database clock was ahead.
 func (w *World) sessionOverrun() (extra time.Duration) {
 	for _, s := range w.ledger.sessions {
 		if !s.dead {
@@ -162,7 +163,8 @@ func (w *World) lastOrphanedSessionExpiry() (end time.Duration) {
 // lastStart returns the start time of the newest process. Killed nodes may restart after the faults have ended.
 func (w *World) lastStart() time.Duration { return w.procs[len(w.procs)-1].boot }
 
-// lastConfirmation returns the time at which the last barrier passed. A process claims no partition before its barrier.
+// lastConfirmation returns the latest time at which a process passed its barrier (the check for lost commits). A
+// process claims no partition before that check.
 func (w *World) lastConfirmation() (at time.Duration) {
 	for _, p := range w.procs {
 		at = max(at, p.confirmedAt)
@@ -211,8 +213,9 @@ type Total struct {
 	Failed   []Result // in order of completion
 }
 
-// RunMany runs n seeds in parallel, starting at first. It stops after stopAfter failures, unless that is 0. If progress
-// is not nil, it is called after each seed with the number completed and that seed's result.
+// RunMany runs n consecutive seeds in parallel, starting at the given one. If stopAfter is not 0, it stops after that
+// many failures. The optional progress callback is called after each seed with the number of seeds completed and that
+// seed's result.
 func RunMany(first uint64, n int, mutant Mutant, stopAfter int, progress func(done int, last *Result)) Total {
 	var next, failed atomic.Int64
 	var mu sync.Mutex

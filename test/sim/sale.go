@@ -140,7 +140,7 @@ func (t *task) Follow(ctx context.Context, id uuid.UUID) error {
 	})
 }
 
-// FollowSoon starts to finish a paid order, unless this process is already doing so.
+// FollowSoon starts the workflow that completes a paid order, unless this process is already running it.
 func (t *task) FollowSoon(id uuid.UUID) { t.followOrder(id) }
 
 func (p *process) followOrder(id uuid.UUID) {

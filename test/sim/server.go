@@ -5,7 +5,8 @@ import (
 	"time"
 )
 
-// server is one run of Postgres. A restart or a lossless failover starts another server on the same ledger.
+// server is one simulated Postgres process, from its start to its stop. A restart or a lossless failover starts another
+// server on the same ledger.
 type server struct {
 	name     string
 	timeline string
@@ -14,7 +15,8 @@ type server struct {
 	silent   bool // once stopped, it drops messages and does not close connections
 }
 
-// conn is one epoch of a process's connections. All of them lead to the same server.
+// conn represents a process's database connections during one epoch, which lasts until they are reset. All of them lead
+// to the same server.
 type conn struct {
 	server    *server // nil until the first call
 	connected bool    // the server has responded, so its name is known
@@ -51,7 +53,8 @@ func (s *server) stop(silent bool) {
 	clear(s.ledger.locked)
 }
 
-// withServer runs do with w.ledger set to the ledger of s. This matters only while there are two primaries.
+// withServer runs the given function with w.ledger set to the ledger of s. This matters only while there are two
+// primaries.
 func (w *World) withServer(s *server, do func()) {
 	w.ledger = s.ledger
 	do()
@@ -66,7 +69,7 @@ func (p *process) dial() *server {
 	return p.w.database.primary
 }
 
-// resetConnections starts a new, unconfirmed epoch, unless c has already ended.
+// resetConnections ends connection epoch c and starts a new, unconfirmed one. It does nothing if c has already ended.
 func (p *process) resetConnections(c *conn, cause string) {
 	if p.conn != c {
 		return
@@ -86,8 +89,9 @@ type call struct {
 	then  func(ok bool)
 }
 
-// send sends a request in the current epoch, and runs serve when it reaches a running server. then receives false if
-// the response is lost, takes longer than limit or comes after the epoch's end; the request may still take effect.
+// send sends a database request in the current connection epoch, and runs the serve function when the request reaches a
+// running server. The then callback receives false if the response is lost, exceeds the time limit or arrives after the
+// epoch has ended. In that case the request may still take effect.
 func (p *process) send(limit time.Duration, serve func(*call), then func(ok bool)) {
 	c := &call{process: p, conn: p.conn, then: then}
 	if c.conn.server == nil {
@@ -133,7 +137,8 @@ func (c *call) closeConnection() {
 	})
 }
 
-// commit runs do after the duration of a transaction, unless the server stops first, and sends the response.
+// commit runs the given function after the duration of a transaction, and sends the response. It does neither if the
+// server stops first.
 func (c *call) commit(do func()) {
 	w, s := c.w, c.conn.server
 	w.after(w.commitTime(), func() {
@@ -155,8 +160,8 @@ func (c *call) commit(do func()) {
 	})
 }
 
-// sendConfirmed is like send but first waits for the barrier, within the same time limit. All calls except probes use
-// it.
+// sendConfirmed is like process.send, but first waits for the connections to pass the barrier, within the same time
+// limit. All database calls except those of loss detection use it.
 func (p *process) sendConfirmed(limit time.Duration, serve func(*call), then func(ok bool)) {
 	if p.conn.confirmed {
 		p.send(limit, serve, then)
@@ -173,12 +178,12 @@ func (p *process) sendConfirmed(limit time.Duration, serve func(*call), then fun
 	p.w.after(limit, func() { c.end(false) })
 }
 
-// query runs do in one transaction, and then calls then in the process. If ok is false, do may have run or may still
-// run.
+// query runs the do function in one transaction, and afterwards runs the then callback in the process. If the callback
+// receives false, the transaction may have run or may still run.
 func (p *process) query(do func(), then func(ok bool)) { p.queryIn(nil, do, then) }
 
-// queryIn is like query but calls begin when the transaction starts, and the function that begin returns just before
-// the commit.
+// queryIn is like process.query, with two hooks. It calls the begin function when the transaction starts, and calls the
+// function returned by it just before the commit.
 func (p *process) queryIn(begin func() (end func()), do func(), then func(ok bool)) {
 	p.sendConfirmed(callTimeout, func(c *call) {
 		end := func() {}
@@ -192,7 +197,8 @@ func (p *process) queryIn(begin func() (end func()), do func(), then func(ok boo
 	}, then)
 }
 
-// probe runs a transaction of loss detection in epoch c, confirmed or not. Any failure resets the connections.
+// probe runs a loss detection transaction in connection epoch c, even if the epoch is not confirmed yet. Any failure
+// resets the connections.
 func (p *process) probe(c *conn, do func(l *Ledger), failed, then func()) {
 	if p.conn != c {
 		failed()

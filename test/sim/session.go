@@ -70,8 +70,8 @@ type checkResult struct {
 	alive   bool
 }
 
-// checkMarks compares all known marks with the ledger, halts sales if one is missing, and then writes the session row.
-// Checks of one process run one at a time.
+// checkMarks verifies that the ledger has the commits of all known witness marks, halts sales if one is missing, and
+// then writes the session row. The checks of one process run one at a time.
 func (p *process) checkMarks(write sessionWrite, failed func(), then func(*checkResult)) {
 	next := func() {
 		if p.checks = p.checks[1:]; len(p.checks) > 0 {
@@ -145,12 +145,13 @@ func (p *process) runCheck(write sessionWrite, failed func(), then func(*checkRe
 	sequence(read, recordServer, compare, renew, record)
 }
 
-// sequence runs asynchronous steps in order. A step that does not call next ends the sequence.
+// sequence runs asynchronous steps in order. A step that does not call its continuation ends the sequence.
 func sequence(steps ...func(next func())) {
 	steps[0](func() { sequence(steps[1:]...) })
 }
 
-// halt halts sales unless a later generation than that of r has begun, and updates r.
+// halt halts sales, unless the ledger's generation has advanced since the check that produced r. It updates r with the
+// ledger's generation and halt state.
 func (p *process) halt(r *checkResult, reason string, forSilence bool, failed, then func()) {
 	generation := r.ledger.Generation
 	p.probe(r.conn, func(l *Ledger) {

@@ -13,9 +13,9 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// task runs a workflow of package steps in a process, and implements its steps.World (see sale.go and orders.go).
-// Workflows block while the simulator is single-threaded, so each task is a coroutine. It resumes when its response
-// arrives, or never if its process has died.
+// task runs a workflow of package steps in a process, and implements steps.World (see sale.go and orders.go). Workflows
+// make blocking calls but the simulator is single-threaded, so each task is a coroutine. A task resumes when its
+// response arrives, or never if its process has died.
 type task struct {
 	steps.Steps
 	*process
@@ -41,7 +41,7 @@ func taskOf(ctx context.Context) *task { return ctx.Value(taskKey{}).(*task) }
 // runEnded is the panic value that unwinds a blocked task at the end of a run.
 type runEnded struct{}
 
-// run starts do in a new task, and returns when the task first blocks or finishes.
+// run starts the given function in a new task, and returns when the task first blocks or finishes.
 func (p *process) run(do func(ctx context.Context, t *task)) {
 	t := &task{process: p}
 	t.Steps = steps.Steps{World: t, Rules: rules}
@@ -59,7 +59,7 @@ func (p *process) run(do func(ctx context.Context, t *task)) {
 	next()
 }
 
-// respond runs do in a new task and passes its result to then.
+// respond runs the do function in a new task and passes its result to the then callback.
 func (p *process) respond(then func(response), do func(ctx context.Context, t *task) (stock.Answer, error)) {
 	p.run(func(ctx context.Context, t *task) {
 		answer, err := do(ctx, t)
@@ -79,7 +79,7 @@ func problemOf(err error) owner.Problem {
 	return owner.ProblemMoving
 }
 
-// await calls start and suspends the task until start's callback is called.
+// await starts an asynchronous operation and suspends the task until the operation calls its completion callback.
 func (t *task) await(start func(back func())) {
 	came, waits := false, false
 	start(func() {
@@ -92,7 +92,7 @@ func (t *task) await(start func(back func())) {
 	}
 }
 
-// transact runs do in a transaction and returns its result, or errUnavailable if no response arrives.
+// transact runs the do function in a transaction and returns its result, or errUnavailable if no response arrives.
 func transact[T any](t *task, begin func() (end func()), do func() (T, error)) (result T, err error) {
 	err = errUnavailable
 	t.await(func(back func()) {
@@ -130,7 +130,7 @@ func write[T any](t *task, id uuid.UUID, do func() (T, error)) (T, error) {
 	})
 }
 
-// lockOrder returns a begin function for queryIn that locks an order's row.
+// lockOrder returns a hook for process.queryIn that locks an order's row for the duration of the transaction.
 func (t *task) lockOrder(id uuid.UUID) func() (end func()) {
 	return func() func() {
 		locked := t.w.ledger.locked
@@ -139,7 +139,7 @@ func (t *task) lockOrder(id uuid.UUID) func() (end func()) {
 	}
 }
 
-// exec is like read for a transaction without a result.
+// exec runs a transaction that locks no order and has no result.
 func (t *task) exec(do func()) error {
 	_, err := read(t, func() (any, error) { do(); return nil, nil })
 	return err

@@ -13,7 +13,7 @@ import (
 // This file coordinates multi-segment holds, following stockd/node step by step. Any node may be the coordinator, and
 // may crash at any step.
 
-// wideTryTimeout is the time limit of one try of a multi-segment hold, scaled down from stockd/owner.
+// wideTryTimeout is the time limit of one attempt to acquire a multi-segment hold, scaled down from stockd/owner.
 const wideTryTimeout = 400 * time.Millisecond
 
 // requestWideHold requests an atomic hold on seats in two or three segments.
@@ -106,7 +106,8 @@ func (p *process) endWide(hold, ordered uuid.UUID, r stock.Request) int32 {
 	return code
 }
 
-// changeWide runs do in a transaction and converts its outcome to a response with the hold's new state.
+// changeWide runs the given function in a transaction, and converts its outcome to a response with the multi-segment
+// hold's new state.
 func (t *task) changeWide(hold uuid.UUID, do func() int32) (stock.Answer, error) {
 	var view *stock.HoldView
 	code, err := read(t, func() (stock.Outcome, error) {
@@ -197,7 +198,8 @@ func (t *task) coordinate(wide *owner.Wide) (stock.Answer, error) {
 	}
 }
 
-// dropAbandonedHolds drops the timed-out tries of multi-segment holds that belong to this process's partitions.
+// dropAbandonedHolds drops the timed-out attempts to acquire multi-segment holds that belong to this process's
+// partitions.
 func (p *process) dropAbandonedHolds() {
 	p.query(func() {
 		for _, id := range p.w.ledger.WideLost() {
@@ -221,7 +223,8 @@ func (p *process) followRows(ids []uuid.UUID) []stock.WideRow {
 	return rows
 }
 
-// followLegs reports the state of each leg's hold to the core, after ending the holds that have timed out.
+// followLegs reports to the core the state of the multi-segment hold behind each sub-hold (leg). It first ends the
+// holds that have timed out.
 func (p *process) followLegs(e owner.FollowLegs) {
 	var ids []uuid.UUID
 	for _, leg := range e.Legs {

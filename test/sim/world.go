@@ -97,7 +97,7 @@ func (s *schedule) pop() event {
 	return first
 }
 
-// after schedules do to run after d of simulated time.
+// after schedules a function to run once the simulated time d has elapsed.
 func (w *World) after(d time.Duration, do func()) {
 	w.eventSeq++
 	w.events.push(event{w.now + max(d, 0), w.eventSeq, do})

@@ -16,7 +16,7 @@ type Adversary string
 const (
 	NoAdversary Adversary = ""
 	Ghosts      Adversary = "ghosts"    // take many places per fan and never return
-	Revenants   Adversary = "revenants" // like Ghosts for one minute, but return once to settle each place
+	Revenants   Adversary = "revenants" // like Ghosts for one minute, but return to confirm each place
 	Farm        Adversary = "farm"      // half of all visitors; each claims a pass and leaves immediately
 	Campers     Adversary = "campers"   // take all slots first and never leave
 )
@@ -67,7 +67,7 @@ func (w *World) assignRole(p *person) {
 	}
 }
 
-// addGhosts takes the adversary's places at random edges after a fan has joined.
+// addGhosts adds the adversary's no-show places at random edges after a fan has joined.
 func (w *World) addGhosts() {
 	since := w.now - w.opening()
 	comes := w.cfg.Against == Ghosts || w.cfg.Against == Revenants && since <= ghostsUntil
@@ -87,7 +87,7 @@ func (w *World) addGhosts() {
 	}
 }
 
-// camp renews a camper's pass for as long as the room allows, and then claims a new one.
+// camp simulates a bot that never leaves. It renews its pass for as long as the room allows, and then claims a new one.
 func (w *World) camp(p *person) {
 	switch {
 	case p.state != inside:
@@ -100,7 +100,7 @@ func (w *World) camp(p *person) {
 	}
 }
 
-// Match compares the fans' admissions with their fair share in a run with an adversary.
+// Match compares the admissions of legitimate visitors (fans) with their fair share, in a run with an adversary.
 type Match struct {
 	Fans  int     // fans admitted
 	Fair  float64 // fans that a fair room would admit
@@ -144,7 +144,8 @@ func (w *World) compareShares() *Match {
 	return m
 }
 
-// grants returns the sorted times at which the room issued passes to fans or, if foe is set, to bots.
+// grants returns the sorted times at which the room issued passes: to bots if the argument is true, and otherwise to
+// fans.
 func (w *World) grants(foe bool) []moment {
 	list := slices.Clone(w.check.granted[foe])
 	slices.Sort(list)
@@ -162,15 +163,15 @@ func (w *World) arrivals() (list []moment) {
 	return append(list, noLimit)
 }
 
-// countAfterWarmUp counts the times in list that are between warmUp and span after the first.
+// countAfterWarmUp counts the sorted times that lie in the interval [list[0]+warmUp, list[0]+span).
 func countAfterWarmUp(list []moment, span moment) int {
 	first, _ := slices.BinarySearch(list, list[0]+warmUp)
 	last, _ := slices.BinarySearch(list, list[0]+span)
 	return max(0, last-first)
 }
 
-// FirstViolation runs the small sites and a small sale against each adversary for up to n seeds, until a check fails.
-// It returns the number of seeds run and the failure, or "" if there was none.
+// FirstViolation runs up to n seeds and stops at the first failed check. Each seed runs the smallSites scenarios and a
+// small sale against each adversary. It returns the number of seeds run and the failure, or "" if there was none.
 func FirstViolation(n int) (seeds int, why string) {
 	for seed := range n {
 		configs := smallSites(uint64(seed + 1))
@@ -190,7 +191,8 @@ func FirstViolation(n int) (seeds int, why string) {
 	return n, ""
 }
 
-// SmallAgainst returns the configuration of a sale against a that takes a few seconds to simulate.
+// SmallAgainst returns the configuration of a sale against the given adversary. The sale takes a few seconds to
+// simulate.
 func SmallAgainst(a Adversary, seed uint64) Config {
 	cfg := Config{Seed: seed, Against: a, Edges: 2, Lobby: time.Minute, People: 1600, Rate: 10, MaxActive: 1000}
 	if a == Campers {

@@ -57,7 +57,8 @@ func (c *checks) fail(format string, args ...any) {
 // edgePlaceCacheSize is the number of recent places that an edge can look up by visitor ID, without the place cookie.
 const edgePlaceCacheSize = 1 << 16
 
-// checkSecondTab checks that a second tab never gets a better rank, and gets the same rank if the edge has it cached.
+// checkSecondTab checks that a second browser tab never gets an earlier rank than the first, and gets the same rank if
+// the edge has cached the place.
 func (c *checks) checkSecondTab(p *person, e *edge, rank uint64) {
 	c.tabs++
 	known := p.home == p.edge && int(p.run) == e.runs && e.joins-int(p.number) < edgePlaceCacheSize
@@ -135,7 +136,7 @@ func (c *checks) checkMaxActive() {
 	c.resume()
 }
 
-// resume ends a pause that outlasted the previous owner.
+// resume unpauses the room if an earlier attempt failed because the owner was down.
 func (c *checks) resume() {
 	if c.paused && c.w.owner.up {
 		c.paused = false

@@ -19,8 +19,8 @@ type Config struct {
 	Each      int           // ghosts per fan; default 100
 	Mutant    Mutant        // a deliberate bug that a check must detect
 
-	// Site selects the scenario of an unmodified site instead of a sale. Its traffic follows from Rate, so People only
-	// sets the default rate. Tickets and Lobby are ignored.
+	// Site simulates a room in front of an unmodified website instead of a ticket sale. The traffic is derived from the
+	// Rate field, so the People field only sets the default rate. The Tickets and Lobby fields are ignored.
 	Site bool
 	Load float64 // for Site: browsers that arrive in the quiet phases, as a share of Rate; default 0.3
 }

@@ -49,7 +49,7 @@ func (e *edge) start() {
 	}
 }
 
-// drawRank returns a person's rank in the draw, or 0 if the edge does not have the draw's result yet.
+// drawRank returns a person's rank in the lobby's lottery, or 0 if the edge does not have the result yet.
 func (e *edge) drawRank(p *person) uint64 {
 	if e.ranker == nil {
 		d := e.room.Draw()

@@ -20,8 +20,8 @@ func (w *World) admittedFromQueue(slow bool) []*person {
 	return list
 }
 
-// kendall returns Kendall's tau between the admission order and the ideal order: the draw, then true arrival time. 1
-// means identical, 0 unrelated and -1 reversed.
+// kendall returns Kendall's tau between the admission order and the ideal order, which is by lottery rank and then by
+// true arrival time. The result is 1 for identical orders, 0 for unrelated ones and -1 for reversed ones.
 func kendall(list []*person) float64 {
 	if len(list) < 2 {
 		return 1
@@ -54,8 +54,8 @@ func kendall(list []*person) float64 {
 	return 1 - 4*float64(countInversions(order, make([]int, len(order))))/(n*(n-1))
 }
 
-// countInversions merge-sorts list and returns the number of pairs that were out of order. spare is scratch space of
-// the same length.
+// countInversions merge-sorts the list and returns the number of pairs that were out of order. The second slice is
+// scratch space of the same length.
 func countInversions(list, spare []int) (n int64) {
 	if len(list) < 2 {
 		return 0
@@ -77,8 +77,8 @@ func countInversions(list, spare []int) (n int64) {
 	return n
 }
 
-// overtaken returns the median, 99th percentile and maximum of the seconds by which a visitor was admitted later than
-// the first visitor with a higher rank.
+// overtaken measures, for each visitor, how many seconds earlier the first visitor from further back in the queue was
+// admitted. It returns the median, 99th percentile and maximum.
 func (w *World) overtaken() (p50, p99, maximum float64) {
 	list := w.admittedFromQueue(false)
 	if len(list) == 0 {
@@ -98,8 +98,8 @@ func (w *World) overtaken() (p50, p99, maximum float64) {
 // rounding is the tolerance, in milliseconds, for rounding in a clock's error bound.
 const rounding = 1
 
-// inversions counts the people of a class who rank behind a later arrival, beyond both clocks' error bounds. It also
-// returns the number compared, and the median and maximum bound.
+// inversions counts the people of a priority class who rank behind someone who arrived later, by more than both clocks'
+// error bounds. It also returns the number of people compared, and the median and maximum error bound.
 func (w *World) inversions(class room.Class) (n, of int, p50, maximum float64) {
 	var list []*person
 	var bounds []float64
@@ -138,8 +138,9 @@ func jain(shares []float64) float64 {
 	return sum * sum / (float64(len(shares)) * squares)
 }
 
-// evenness returns Jain's index of a class's admission ratios, over as many groups as there are edges. If tenths is
-// set, it also groups by tenth of the lobby period, because arrival time in the lobby must not matter.
+// evenness returns Jain's fairness index of the admission ratios of the people that the predicate selects. It splits
+// them into as many groups as there are edges. If the tenths parameter is true, it also splits them by the tenth of the
+// lobby period in which they arrived, because arrival time in the lobby must not matter.
 func (w *World) evenness(of func(*person) bool, tenths bool) float64 {
 	parts := 1
 	if tenths {
@@ -169,8 +170,8 @@ func (w *World) evenness(of func(*person) bool, tenths bool) float64 {
 	return jain(shares)
 }
 
-// waits returns the number of admitted people that match of, and the median and 99th percentile of their wait in
-// seconds. A wait runs from joining, or from the opening if later, to admission.
+// waits returns the number of admitted people that the predicate selects, and the median and 99th percentile of their
+// wait in seconds. A wait lasts from joining, or from the opening if that is later, until admission.
 func (w *World) waits(of func(*person) bool) (n int, p50, p99 float64) {
 	var list []moment
 	for i := range w.people {
@@ -187,11 +188,13 @@ func (w *World) waits(of func(*person) bool) (n int, p50, p99 float64) {
 
 const rateWindow = 10
 
-// ticksSteady is the number of a second's 40 ticks that must be steady. The margin allows for a slow commit.
+// ticksSteady is how many of a second's 40 ticks must have waiting visitors, free slots and enough tickets for the
+// second to count as steady. The margin allows for a slow commit.
 const ticksSteady = 30
 
-// rateError returns the relative deviation from the admission rate over 10 s windows. p50 and worst cover only the
-// windows in which the room was open and had slots, visitors and tickets. over is the largest excess in any window.
+// rateError returns the relative deviation from the configured admission rate over 10 s windows. The median and worst
+// deviation cover only the windows in which the room was open and had slots, visitors and tickets. The last result is
+// the largest excess in any window.
 func (w *World) rateError() (windows int, p50, worst, over float64) {
 	var off []float64
 	want := w.cfg.Rate * rateWindow

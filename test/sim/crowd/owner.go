@@ -258,7 +258,8 @@ func (o *owner) sendReplies(decided []room.Decision) {
 	}
 }
 
-// call applies do to the room. It calls then once the change is stored, or immediately on an error.
+// call applies the do function to the room. It runs the then callback once the change is stored, or immediately on an
+// error.
 func (o *owner) call(do func(*room.Room) error, then func(error)) {
 	if err := do(o.room); err != nil {
 		then(err)
@@ -284,7 +285,7 @@ func (o *owner) claim(c room.Claim, then func(room.Session, bool, error)) {
 	o.call(func(*room.Room) error { return nil }, func(error) { then(s, ok, err) })
 }
 
-// sync handles an edge's report and passes the encoded response to then.
+// sync handles an edge's report and passes the encoded response to the callback.
 func (o *owner) sync(p *room.Report, then func([]byte)) {
 	o.call(func(r *room.Room) error { return r.Sync(o.w.now.time(), p) }, func(err error) {
 		if err != nil {
@@ -327,7 +328,7 @@ func (o *owner) updateDocument() {
 	o.body, o.tag, o.publishedAt = body, tag, now
 }
 
-// draw seals the lobby list and runs the draw when each is due.
+// draw seals the list of lobby visitors and runs the lottery, each when it is due.
 func (o *owner) draw() {
 	r, now, run := o.room, o.w.now.time(), o.runs
 	if r.BeginSeal(now) {

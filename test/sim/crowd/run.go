@@ -33,7 +33,7 @@ type Result struct {
 	Site *SiteResult
 }
 
-// Class holds the measurements for one class of visitors.
+// Class holds the measurements for one priority class of visitors.
 type Class struct {
 	Name     string
 	Admitted int
@@ -41,13 +41,14 @@ type Class struct {
 	Jain     float64
 }
 
-// The tolerated excess over the admission rate in any ten seconds: a fraction plus a number of passes.
+// The tolerated excess over the admission rate in any ten seconds. It is the sum of a fraction of the rate and a fixed
+// number of passes.
 const (
 	overMax    = 0.02
 	overPasses = 5
 )
 
-// Run simulates one sale, or one site.
+// Run simulates one ticket sale or, if cfg.Site is set, the traffic of a website.
 func Run(cfg Config) (*Result, error) {
 	cfg, err := cfg.withDefaults()
 	if err != nil {

@@ -103,7 +103,7 @@ func (s *site) browserLoad() float64 {
 	return s.w.cfg.Load
 }
 
-// arrivals calls arrive as a Poisson process that starts at the given millisecond.
+// arrivals schedules calls of the arrive callback as a Poisson process that starts at the given millisecond.
 func (s *site) arrivals(at float64, load func() float64, arrive func()) {
 	s.w.at(moment(at), event{any: func() {
 		arrive()
@@ -122,8 +122,8 @@ func (s *site) runChecks() {
 	w.after(1000, s.runChecks)
 }
 
-// queueIsEmpty reports whether every place has been called, and the visitors who are still claiming need at most one
-// second of the rate.
+// queueIsEmpty reports whether every place has been called, and the visitors who are still claiming a pass can be
+// admitted within one second.
 func (s *site) queueIsEmpty() bool {
 	d := s.w.owner.room.Document(s.w.now.time())
 	return d.Waiting == 0 && (len(d.Backlog) == 0 || float64(d.Backlog[len(d.Backlog)-1].Count) <= d.Rate)

@@ -13,8 +13,9 @@ const (
 
 	meanVisit    = 12_000
 	meanPatience = 60_000 // mean wait of the visitors who give up
-	// thinkMax is the longest pause of an active visitor: 0.6 of a pass. A request renews a pass only after a quarter of
-	// its TTL, and the pass that replaces a lost one may have only 7/8 of a TTL.
+	// thinkMax is the longest pause of an active visitor: 0.6 of a pass's TTL. A longer pause could outlast the pass: a
+	// request renews a pass only after a quarter of its TTL, and the pass that replaces a lost one may have only 7/8 of a
+	// TTL.
 	thinkMax             = 24_000
 	streamMin, streamMax = 45_000, 80_000 // longer than a pass
 )
@@ -23,8 +24,8 @@ const (
 type passCookie struct {
 	room.Session
 	tid room.Tid
-	// first is set until a newly admitted pass first reaches the site. It is cleared after a failed request, because the
-	// room cannot pace a client's retries.
+	// first is true until the first request with a newly issued pass reaches the site. A failed request also clears it,
+	// because the room cannot rate-limit a client's retries.
 	first bool
 }
 

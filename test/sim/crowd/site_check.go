@@ -82,7 +82,8 @@ func (c *siteChecks) reported(p *room.Report, a *room.Answer) {
 	}
 }
 
-// admittedDirectly records a direct admission. granted checks it later, against the frontier stored with it.
+// admittedDirectly records an admission that bypassed the queue. The granted method checks it later, against the
+// frontier stored with it.
 func (c *siteChecks) admittedDirectly(e room.Entry, s room.Session) {
 	v := c.visitor(e.Tid)
 	v.directAt, v.ahead = s.Admitted, c.lastKnown
@@ -184,7 +185,7 @@ func (c *siteChecks) acceptedAnywhere(p *passCookie) bool {
 	return slices.ContainsFunc(c.s.w.edges, func(e *edge) bool { return e.up && e.keeper.accepts(p) == nil })
 }
 
-// releasing records a call of Release, and returns the time of the first one of the session.
+// releasing records a call of Release, and returns the time of the session's first such call.
 func (c *siteChecks) releasing(tid room.Tid) moment {
 	v := c.visitor(tid)
 	if !v.session.Left { // no earlier call has been stored
@@ -193,7 +194,7 @@ func (c *siteChecks) releasing(tid room.Tid) moment {
 	return v.releasedAt
 }
 
-// released checks every edge's verdict on a released pass, just before and just after releaseLinger has elapsed.
+// released checks whether each edge accepts a released pass, just before and just after releaseLinger has elapsed.
 func (c *siteChecks) released(p *passCookie, at moment) {
 	w, storedBy := c.s.w, c.s.w.now
 	c.s.result.Released++
@@ -220,7 +221,7 @@ func (c *siteChecks) released(p *passCookie, at moment) {
 	})
 }
 
-// requested checks that the session of an active visitor continues until stay ends.
+// requested checks that the session of an active visitor remains valid until the room's maximum stay has elapsed.
 func (c *siteChecks) requested(b *browser, accepted bool) {
 	if !b.active || c.now()+clockError >= b.pass.Admitted-b.pass.Before+siteStay.Milliseconds() {
 		return
@@ -246,7 +247,7 @@ func (c *siteChecks) reachedSite(p *passCookie) {
 	}
 }
 
-// queued counts a waiting page under the current phase of the run.
+// queued records that a browser got the waiting page. It keeps a separate count for each phase of the run.
 func (c *siteChecks) queued() {
 	s, now := c.s, c.s.w.now
 	switch {
@@ -279,7 +280,8 @@ func (c *siteChecks) finish() {
 	}
 }
 
-// peakRate checks the busiest ten seconds against a limit, and returns their share of the room's rate.
+// peakRate checks the request rate of the busiest ten seconds against a limit, and returns that rate as a fraction of
+// the room's admission rate.
 func (c *siteChecks) peakRate(kind string, times []moment, limit float64) float64 {
 	peak, from := 0, 0
 	for i, at := range times {

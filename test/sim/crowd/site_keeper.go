@@ -19,8 +19,8 @@ var (
 	errUnchanged   = errors.New("nothing to store")
 )
 
-// keeper models line.Keeper, an edge's client for the owner. It does not coalesce refreshes, because a simulated
-// browser sends one request at a time.
+// keeper models line.Keeper, an edge's client for the room's owner. It does not coalesce session refreshes, because a
+// simulated browser sends one request at a time.
 type keeper struct {
 	edge        *edge
 	cookieUntil moment
@@ -30,7 +30,7 @@ type keeper struct {
 	waiters     []syncWaiter
 }
 
-// syncWaiter waits for the response to a sync with a higher number than after.
+// syncWaiter is a callback that waits for the response to a sync whose sequence number exceeds the after field.
 type syncWaiter struct {
 	after int
 	then  func()
@@ -74,7 +74,7 @@ func (k *keeper) synced() {
 	w.after(syncGather, k.syncIfNudged)
 }
 
-// call runs do at the owner, and passes its error to then once the change is stored.
+// call runs the do function at the owner, and passes its error to the then callback once the change is stored.
 func (k *keeper) call(do func(*room.Room, time.Time) error, then func(error)) {
 	w := k.edge.w
 	if !k.connected() {
@@ -88,7 +88,8 @@ func (k *keeper) call(do func(*room.Room, time.Time) error, then func(error)) {
 	}, func() { then(errUnreachable) })
 }
 
-// admit requests a direct admission. first is false if the owner returned an existing session.
+// admit requests an admission that bypasses the queue. The callback's second argument is false if the owner returned an
+// existing session.
 func (k *keeper) admit(entry room.Entry, then func(entered room.Entered, first bool)) {
 	w := k.edge.w
 	entered, first := room.Entered{Outcome: room.OutcomeQueue}, false
@@ -120,7 +121,8 @@ func (k *keeper) admit(entry room.Entry, then func(entered room.Entered, first b
 	})
 }
 
-// idle determines whether the room has no queue, after the edge has reported its latest places.
+// idle waits until the edge has reported its latest places, and then reports to the callback whether the room's queue
+// is empty.
 func (k *keeper) idle(then func(bool)) {
 	e := k.edge
 	idle := func() bool { return k.connected() && e.room.Idle(e.clock()) }
@@ -143,7 +145,7 @@ func (k *keeper) refresh(p *passCookie, purpose room.Purpose, then func(room.Ses
 	}, func(err error) { then(grant.Session, err) })
 }
 
-// once returns a function that calls do only the first time.
+// once wraps a function so that only the first call runs it.
 func once(do func()) func() {
 	return func() {
 		if first := do; first != nil {

@@ -26,7 +26,7 @@ const (
 )
 
 // request models one request in caddymodule's Handler with `queue when_full`, `renew auto` and `release`. Every request
-// counts as activity, and the bot filter lets all places settle.
+// counts as activity, and the bot filter confirms all places.
 type request struct {
 	s       *site
 	b       *browser
@@ -143,7 +143,7 @@ func (r *request) admitDirectly(then func(room.Outcome)) {
 	})
 }
 
-// stamp issues an unsettled place, and reports whether that succeeded.
+// stamp issues a queue place that the bot filter has not confirmed yet, and reports whether that succeeded.
 func (r *request) stamp() bool {
 	e, tid := r.k.edge, r.s.newTid()
 	rank, _, err := e.room.Stamp(e.clock(), tid, room.ClassArrival)
@@ -153,7 +153,7 @@ func (r *request) stamp() bool {
 	return err == nil
 }
 
-// poll settles the request's place, and claims a pass if the place has been called.
+// poll confirms the request's queue place, and claims a pass if the frontier has reached the place.
 func (r *request) poll() {
 	e := r.k.edge
 	if !r.k.running() || r.place == nil && !r.stamp() {
@@ -217,8 +217,8 @@ func (r *request) forward() {
 	}
 }
 
-// stream keeps the slot while a stream is open. The client gets the cookies only at its end, which makes no difference
-// because it sends nothing meanwhile.
+// stream keeps the visitor's slot while a streaming response is open. The simulated client gets the cookies only when
+// the stream ends. That makes no difference, because it sends no requests meanwhile.
 func (r *request) stream() {
 	w, k := r.s.w, r.k
 	r.s.result.Streams++

@@ -65,7 +65,8 @@ func (w *World) callOwner(p *person, request func(answer func(func()))) {
 	})
 }
 
-// send carries a request from an edge to the owner, and the response back. It calls timeout if either is lost.
+// send carries a request from an edge to the owner, and the response back. It calls the timeout callback if either
+// message is lost.
 func (w *World) send(e *edge, request func(answer func(func())), timeout func()) {
 	answered := false
 	reach := func(do func()) {

@@ -23,7 +23,8 @@ func (m moment) duration() time.Duration { return time.Duration(m) * time.Millis
 
 func ms(d time.Duration) moment { return moment(d / time.Millisecond) }
 
-// event is a scheduled call: any if it is set, otherwise do for the given person.
+// event is a scheduled call. It runs the function in the any field if that is set, and otherwise calls the do field
+// with the given person.
 type event struct {
 	person int32
 	do     func(*World, *person)
@@ -136,7 +137,7 @@ func (w *World) start() {
 	}
 }
 
-// runUntil processes events until done returns true, or the time is over.
+// runUntil processes events until the given condition is true or the run's time limit is reached.
 func (w *World) runUntil(done func() bool) {
 	for ; w.now < moment(len(w.slots)); w.now++ {
 		for i := 0; i < len(w.slots[w.now]); i++ { // events may add others to the slot

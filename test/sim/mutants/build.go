@@ -11,7 +11,8 @@ import (
 	"strings"
 )
 
-// Change replaces Old, which must occur exactly once, with New in File. File is relative to the module root.
+// Change is a text replacement in one source file. The text in the Old field must occur exactly once. The file's path
+// is relative to the module root.
 type Change struct{ File, Old, New string }
 
 func (c Change) apply() (string, error) {
@@ -26,8 +27,9 @@ func (c Change) apply() (string, error) {
 	return strings.Replace(string(text), c.Old, c.New, 1), nil
 }
 
-// Build compiles pkg to the executable program with the changes applied as an overlay, leaving the source files
-// untouched. Each change must be in a different file. The working directory must be the module root.
+// Build compiles pkg and writes the executable to the path in the program parameter. It applies the changes as an
+// overlay, leaving the source files untouched. Each change must be in a different file. The working directory must be
+// the module root.
 func Build(program, pkg string, changes ...Change) (err error) {
 	dir, err := os.MkdirTemp("", "ticketrush-mutants-")
 	if err != nil {

@@ -13,9 +13,9 @@ import (
 	"strings"
 )
 
-// Run builds the simulator with each mutant and runs up to n seeds. It calls report with the mutant's name, the number
-// of seeds run and the violation, which is empty if the mutant survived. It returns an error if a mutant no longer
-// applies or compiles. The working directory must be the module root.
+// Run builds the simulator with each mutant and runs up to n seeds. It passes the callback each mutant's name, the
+// number of seeds run and the violation, which is empty if the mutant survived. It returns an error if a mutant no
+// longer applies or compiles. The working directory must be the module root.
 func Run(n int, report func(name string, seeds int, why string)) error {
 	dir, err := os.MkdirTemp("", "ticketrush-mutants-")
 	if err != nil {
@@ -39,7 +39,8 @@ func (m *mutant) change() Change { return Change{File: m.file, Old: m.old, New: 
 
 var verdict = regexp.MustCompile(`(?m)^(\d+) seeds: (.*)$`)
 
-// salesMax limits the seeds of the waiting room simulator, each of which takes as long as a thousand cluster seeds.
+// salesMax limits the number of seeds run in the waiting room simulator, where one seed takes as long as a thousand in
+// the cluster simulator.
 const salesMax = 3
 
 func (m *mutant) run(dir string, n int) (seeds int, why string, err error) {

@@ -9,10 +9,11 @@ import (
 )
 
 const (
-	// minWait is how long a person must have been polling before the order check applies. A new entry needs time to take
-	// effect.
+	// minWait is how long a person must have been polling before the check of the waitlist's order applies. A new waitlist
+	// entry needs time to take effect.
 	minWait = time.Second
-	// reportDelay is the time allowed for a return to reach the waitlist and affect who may try a hold.
+	// reportDelay is the time allowed for a released seat to be reported to the waitlist, and to affect which buyers may
+	// request a hold.
 	reportDelay = 250 * time.Millisecond
 )
 
@@ -21,8 +22,8 @@ func before(a, b *person) bool {
 	return cmp.Or(cmp.Compare(a.late, b.late), cmp.Compare(a.Rank, b.Rank)) < 0
 }
 
-// fittingSizes reports for each party size whether adjacent seats are free in a segment whose last return is at least
-// since ago.
+// fittingSizes reports, for each party size, whether some segment has enough adjacent free seats. It ignores segments
+// in which seats were released within the given duration.
 func (w *world) fittingSizes(since time.Duration) (sizes [partyMax + 1]bool) {
 	for size := range sizes {
 		sizes[size] = size > 0 && w.fits(int32(size), since)
@@ -30,7 +31,8 @@ func (w *world) fittingSizes(since time.Duration) (sizes [partyMax + 1]bool) {
 	return sizes
 }
 
-// fits reports whether a party fits into such a segment, by applying a trial hold and rolling it back.
+// fits reports whether some segment has enough adjacent free seats for a party, by applying a trial hold and rolling it
+// back. It ignores segments in which seats were released within the given duration.
 func (w *world) fits(size int32, since time.Duration) bool {
 	for _, s := range w.segments {
 		if s.engine.Counts().Free < size || w.now-s.lastReturn < since {
@@ -58,8 +60,8 @@ func (w *world) trialID() (id [16]byte) {
 	return id
 }
 
-// checkNotOvertaken fails if p's hold took the last seats that suited a person who is ahead of p and still polling.
-// fitted is the result of fittingSizes before the hold.
+// checkNotOvertaken fails the run if p's hold took the last seats that suited a person who is ahead of p and still
+// polling. The fitted parameter is the result of fittingSizes before the hold.
 func (w *world) checkNotOvertaken(p *person, s *segment, fitted [partyMax + 1]bool) {
 	if fitted == [partyMax + 1]bool{} {
 		return

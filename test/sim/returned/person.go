@@ -62,7 +62,8 @@ func (w *world) poll(p *person) {
 	})
 }
 
-// schedulePoll schedules the next poll: at the suggested interval for fans, and after sniperEvery for snipers.
+// schedulePoll schedules a buyer's next poll of the waitlist: at the suggested interval for ordinary buyers, and after
+// sniperEvery for bots.
 func (w *world) schedulePoll(p *person, turn returns.Turn) {
 	next := time.Duration(turn.NextAsk) * time.Second
 	if next = w.between(next*3/4, next*5/4); p.sniper {

@@ -10,7 +10,7 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// Run runs the simulation until one minute after the last return.
+// Run runs the simulation until one minute after the last hold is released.
 func Run(cfg Config) Result {
 	w := newWorld(cfg)
 	w.holdAll()
@@ -42,7 +42,7 @@ func Run(cfg Config) Result {
 	return *r
 }
 
-// holdAll holds all seats in parties of one to four, and schedules the returns.
+// holdAll holds all seats in parties of one to four, and schedules the releases that return seats to sale.
 func (w *world) holdAll() {
 	type old struct {
 		s    *segment

@@ -157,7 +157,7 @@ func (w *world) fail(format string, args ...any) {
 	w.result.Fails = append(w.result.Fails, fmt.Sprintf("%v: ", w.now)+fmt.Sprintf(format, args...))
 }
 
-// apply runs a command on a segment, and calls answer after the commit, or immediately if none is needed.
+// apply runs a command on a segment. It runs the callback after the commit, or immediately if no commit is needed.
 func (w *world) apply(s *segment, cmd stock.Command, answer func(stock.Answer)) {
 	cmd.Event, cmd.Segment = event, s.no
 	effect := s.engine.Apply(cmd, w.now.Milliseconds())

@@ -62,7 +62,7 @@ func names[S ~string](all []S) string {
 	return strings.Join(list, ", ")
 }
 
-// oneOf returns a flag parser that stores its argument in into and rejects values that are not in all.
+// oneOf returns a flag parser that accepts only the listed values and stores the value through the given pointer.
 func oneOf[S ~string](into *S, all []S) func(string) error {
 	return func(text string) error {
 		if *into = S(text); !slices.Contains(all, *into) {
