@@ -109,7 +109,8 @@ func (a *accounts) isSignInRequest(r *http.Request) (bool, error) {
 	return a.signInPaths.MatchWithError(r)
 }
 
-// signInLink returns the URL of the sign-in page with back as its return path, or "" if none is configured.
+// signInLink returns the URL of the sign-in page, or "" if none is configured. The back parameter is the path to which
+// the visitor returns after signing in.
 func (a *accounts) signInLink(back string) string {
 	if a == nil || a.SignIn == "" {
 		return ""
@@ -163,8 +164,8 @@ type accountResult struct {
 }
 
 // account returns the visitor ID of the request's account. The ID is the same across devices, edges and key rotations.
-// If the request has no acceptable account, ok is false, and err is an *account.Fault if it had a token. The token is
-// verified once per request.
+// If the request has no acceptable account, ok is false; if a token was rejected, err is an *account.Fault. The token
+// is verified once per request.
 func (h *Handler) account(r *http.Request) (tid room.Tid, ok bool, err error) {
 	if h.shared.accounts == nil || h.keeper.Keys() == nil {
 		return tid, false, nil
@@ -192,7 +193,8 @@ func (h *Handler) checkAccount(r *http.Request) (tid room.Tid, ok bool, err erro
 	return room.Tid(mac.Sum(nil)[:len(tid)]), true, nil
 }
 
-// exposeAccountToken lets the stockd transport forward the account token. It is lazy because verification is slow.
+// exposeAccountToken lets the stockd transport forward the account token. The token is verified only on demand, because
+// verification is slow.
 func (h *Handler) exposeAccountToken(r *http.Request, vars map[string]any) {
 	if verifier := h.shared.accounts; verifier != nil && r.Method == http.MethodPost {
 		vars[upstream.AccountVar] = func() string {

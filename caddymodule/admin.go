@@ -59,8 +59,8 @@ type filterJSON struct {
 	Ceiling  int          `json:"ceiling"`
 	Accounts string       `json:"accounts"`      // "required", "optional" or "none"
 	Set      *room.Filter `json:"set,omitempty"` // the operator's overrides, which apply to all edges
-	Open     int64        `json:"open"`          // unsettled places from the last ten minutes
-	// Places counts the places settled since this edge started, by how they settled.
+	Open     int64        `json:"open"`          // places of the last ten minutes that have not passed the filter
+	// Places counts the places that have passed the filter since this edge started, by how they passed.
 	Places   map[string]float64  `json:"places"`
 	Rules    map[string]float64  `json:"rules"`    // matches per Suspect rule
 	Networks []botfilter.Network `json:"networks"` // the networks with the most places this hour
@@ -69,7 +69,7 @@ type filterJSON struct {
 	UntrustedProxy *untrustedProxy `json:"untrusted_proxy,omitempty"`
 }
 
-// referenceJSON explains a visitor's support reference.
+// referenceJSON explains the reference code that a visitor delayed by the bot filter can give to support.
 type referenceJSON struct {
 	Network *botfilter.Network `json:"network,omitempty"` // nil if the network had no places in the last hour
 	Rule    string             `json:"rule,omitempty"`    // the Suspect rule that matched

@@ -87,8 +87,8 @@ func (w *siteWriter) serve(next caddyhttp.Handler) error {
 	return err
 }
 
-// setCookies sets the cookies of a new place or pass. It must run after the site has set its headers, to override their
-// caching, and after any 1xx response, for which a proxy clears the headers.
+// setCookies sets the cookies of a new place or pass. It must run after the site has set its headers, so that it can
+// override the site's cache headers. It must also run after any 1xx response, because a proxy then clears the headers.
 func (w *siteWriter) setCookies() {
 	if w.newPlace != nil {
 		w.room.setPlace(w, w.request, *w.newPlace)
@@ -112,7 +112,7 @@ func newSiteWriter(w http.ResponseWriter, r *http.Request, h *Handler, v visit) 
 		request: r, room: h, visit: v}
 }
 
-// commandTimeout limits how long a response is delayed until its Wr-Command is durable.
+// commandTimeout limits how long a response is held back while the effect of its Wr-Command header is being stored.
 const commandTimeout = 3 * time.Second
 
 // extendMax is the longest extension that one Wr-Command may request.

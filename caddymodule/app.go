@@ -113,8 +113,8 @@ func (a *App) Provision(ctx caddy.Context) error {
 	return nil
 }
 
-// acquireRoom returns the named room, creating it if necessary. given reports whether the calling site has settings.
-// Sites that share a room must have equal settings, or none.
+// acquireRoom returns the named room, creating it if necessary. The given parameter is true if the calling site
+// configures settings. Sites that share a room must have equal settings, or none.
 func (a *App) acquireRoom(name string, set room.Settings, event string, given bool) (*sharedRoom, error) {
 	shared := a.rooms[name]
 	if shared == nil {
@@ -196,7 +196,7 @@ func (a *App) roomConfig(shared *sharedRoom) line.RoomConfig {
 	return u
 }
 
-// Stop stops the rooms that no other configuration uses, if their storage closes with this configuration. All other
+// Stop stops each room that no other configuration uses and whose storage closes with this configuration. All other
 // rooms stop in Cleanup, after the last request.
 func (a *App) Stop() error {
 	if _, files := a.ctx.Storage().(*certmagic.FileStorage); files || a.cluster != nil {
@@ -284,7 +284,8 @@ type (
 	StockCounts = upstream.StockCounts
 )
 
-// Cluster connects to nodes, or to those of the global option if it lists none. Cleanup releases the connection.
+// Cluster connects to the given stockd nodes. If the argument lists no nodes, it uses those of the global option.
+// Cleanup releases the connection.
 func (a *App) Cluster(nodes StockdNodes) (*upstream.Cluster, error) {
 	if len(nodes.Nodes) == 0 && a.Stockd != nil {
 		nodes = *a.Stockd

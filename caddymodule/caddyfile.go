@@ -165,8 +165,8 @@ func siteMatchers(helper httpcaddyfile.Helper) matcherResolver {
 	}
 }
 
-// parseMatcherSets appends an option's matchers to into. They are either @names and paths, or a block of matchers that
-// must all match. hint is added to the error for any other argument.
+// parseMatcherSets parses an option's matchers and appends them to *into. They are either @names and paths, or a block
+// of matchers that must all match. Any other argument causes an error that includes the hint.
 func (h *Handler) parseMatcherSets(d *caddyfile.Dispenser, option, hint string, into *caddyhttp.RawMatcherSets) error {
 	sets := len(*into)
 	for left := d.CountRemainingArgs(); left > 0; left-- {

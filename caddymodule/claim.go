@@ -12,7 +12,7 @@ import (
 	"ticketrush/room"
 )
 
-// passJSON is the response of claim and renew for an admitted visitor.
+// passJSON is the response of the claim and renew endpoints for an admitted visitor.
 type passJSON struct {
 	State      room.Standing `json:"state"`
 	Pass       string        `json:"pass"`
@@ -23,7 +23,7 @@ type passJSON struct {
 	Return     string        `json:"return"`
 }
 
-// queuedJSON is the response of claim for a visitor who must keep waiting.
+// queuedJSON is the response of the claim endpoint for a visitor who must keep waiting.
 type queuedJSON struct {
 	Rank       string        `json:"rank"` // changes when the visitor's turn is over
 	State      room.Standing `json:"state"`
@@ -129,8 +129,9 @@ func (h *Handler) claim(ctx context.Context, v *visit) (s room.Session, granted 
 	return c.Session, c.Granted, nil
 }
 
-// verifyDeviceSignature checks that a claim or offer comes from the browser to which the place is bound. It returns nil
-// for an unbound place. prefix starts the signed text, so that a signature is valid for one purpose only.
+// verifyDeviceSignature checks that a claim or handover offer comes from the browser to which the place is bound. It
+// returns nil for an unbound place. The signed text starts with the prefix, so that a signature is valid for one
+// purpose only.
 func (h *Handler) verifyDeviceSignature(v *visit, in *input, prefix string) error {
 	keys := h.keeper.Keys()
 	switch {
@@ -152,7 +153,7 @@ func (h *Handler) verifyDeviceSignature(v *visit, in *input, prefix string) erro
 	return nil
 }
 
-// challenge returns a new challenge for a bound place, or "" for an unbound place.
+// challenge returns a new challenge for the browser to sign, or "" if the place is not bound to a browser's key.
 func (h *Handler) challenge(v *visit) string {
 	keys := h.keeper.Keys()
 	if !v.bound() || keys == nil {
@@ -237,7 +238,7 @@ func (h *Handler) renew(ctx context.Context, v visit, ttl time.Duration) (room.S
 	return h.keeper.Owner().Renew(ctx, v.tid, v.renewal, ttl)
 }
 
-// extendTurn is like renew, but also extends the visitor's turn.
+// extendTurn is like renew, but also extends the visitor's turn, the time limit on staying admitted while others wait.
 func (h *Handler) extendTurn(ctx context.Context, v visit, _ time.Duration) (room.Session, error) {
 	ctx, cancel := context.WithTimeout(ctx, ownerTimeout)
 	defer cancel()
@@ -274,7 +275,7 @@ func (h *Handler) serveLeave(w http.ResponseWriter, r *http.Request) {
 	w.WriteHeader(http.StatusNoContent)
 }
 
-// leave durably ends the visitor's session. If place is true, it also gives up the place.
+// leave durably ends the visitor's session. If the place parameter is true, the visitor also loses the queue position.
 func (h *Handler) leave(ctx context.Context, v visit, place bool) error {
 	ctx, cancel := context.WithTimeout(ctx, ownerTimeout)
 	defer cancel()

@@ -61,16 +61,16 @@ type Handler struct {
 	MaxActive int `json:"max_active,omitempty"`
 	// Pass is the TTL of a pass and of each renewal. Default: 10m.
 	Pass caddy.Duration `json:"pass,omitempty"`
-	// Stay limits how long a visitor can stay admitted by renewing. While others wait for a slot, it covers all passes of
-	// a place, which then moves to the end of the queue. Default: 30m, or Pass if that is longer, and enforced only while
-	// others wait.
+	// Stay limits how long a visitor can stay admitted by renewing. While others wait for a slot, the limit applies to the
+	// total time of all passes issued for a place, and the place moves to the end of the queue when it is reached.
+	// Default: 30m, or Pass if that is longer, and enforced only while others wait.
 	Stay caddy.Duration `json:"stay,omitempty"`
 	// StayNever removes the limit on how long a visitor can stay admitted.
 	StayNever bool `json:"stay_never,omitempty"`
 	// Grace is how long a slot stays taken after its pass has ended, so that requests in flight can finish. Default: 5s.
 	Grace caddy.Duration `json:"grace,omitempty"`
-	// Place is the TTL of a place in the queue. It excludes the time before Opens, and is extended to cover Ends. Default:
-	// 24h.
+	// Place is the TTL of a place in the queue. Time before the sale opens does not count, and the TTL is extended to last
+	// until the sale ends. Default: 24h.
 	Place caddy.Duration `json:"place,omitempty"`
 	// Status is the HTTP status of the waiting page: 200, 202, 429 or 503. Default: 202.
 	Status int `json:"status,omitempty"`
@@ -93,8 +93,8 @@ type Handler struct {
 	// With `when_full`, the first request reaches the site if no visitor is waiting and the rate and slots allow it.
 	// Default: `always`.
 	Queue string `json:"queue,omitempty"`
-	// RenewAuto renews a pass on requests that carry its cookie, which makes Pass an idle timeout. Default: only the renew
-	// endpoint and `Wr-Command: extend` renew a pass.
+	// RenewAuto renews a pass on requests that carry its cookie, so that the pass's TTL acts as an idle timeout. Default:
+	// only the renew endpoint and `Wr-Command: extend` renew a pass.
 	RenewAuto bool `json:"renew_auto,omitempty"`
 	// Activity selects the requests that renew a pass with RenewAuto. At least one of the matcher sets must match.
 	// Default: all requests.
@@ -115,8 +115,8 @@ type Handler struct {
 	Proof *Captcha `json:"proof,omitempty"`
 
 	// Filter is the mode of the bot filter. `on` requires a proof of work or a wait from visitors whose network has used
-	// up its free places. `shadow` requires nothing, and counts the visitors that it would have challenged. `off` settles
-	// places at their first request. The admin API can change it without a reload. Default: `on`.
+	// up its free places. `shadow` requires nothing, and counts the visitors that it would have challenged. `off` accepts
+	// every place at its first request. The admin API can change the mode without a reload. Default: `on`.
 	Filter string `json:"filter,omitempty"`
 	// Places sets the bot filter's limits per network.
 	Places Places `json:"places,omitzero"`
@@ -177,7 +177,7 @@ type Accounts struct {
 	// Since accepts only accounts created before a date. Default: accounts of any age.
 	Since AccountsSince `json:"since,omitzero"`
 	// SignIn is the path of the site's sign-in page, which needs no pass. The waiting page adds the query parameter
-	// `return` with the path to redirect to afterwards. It must be set if Required is.
+	// `return` with the path to redirect to afterwards. SignIn must be set if Required is true.
 	SignIn string `json:"sign_in,omitempty"`
 	// Issuer is the required `iss` claim. Default: any issuer.
 	Issuer string `json:"issuer,omitempty"`
@@ -185,7 +185,8 @@ type Accounts struct {
 	Audience string `json:"audience,omitempty"`
 }
 
-// AccountsSince requires the date in the token claim named Claim to be earlier than Before.
+// AccountsSince sets a minimum account age. The Claim field names a token claim, whose date must be earlier than the
+// date in the Before field.
 type AccountsSince struct {
 	Claim  string `json:"claim"`
 	Before string `json:"before"` // 2026-11-01 (midnight UTC) or 2026-11-01T10:00:00+01:00
@@ -216,7 +217,7 @@ type Places struct {
 	Work int `json:"work,omitempty"`
 }
 
-// Suspicion is a rule that excludes matching visitors from their network's free places.
+// Suspicion is a bot filter rule. Matching visitors get none of their network's free (unchallenged) places.
 type Suspicion struct {
 	// Name identifies the rule in logs and metrics.
 	Name string `json:"name"`

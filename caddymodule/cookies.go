@@ -135,8 +135,8 @@ func (h *Handler) setPass(w http.ResponseWriter, r *http.Request, v visit, s roo
 	return true
 }
 
-// setPassCookie sets the pass cookie. It lasts as long as a place if the expired pass is still useful: to be replaced
-// (`renew auto`), or to identify a returning visitor (`queue when_full`).
+// setPassCookie sets the pass cookie. If the pass is still useful after it expires, the cookie gets the TTL of a place:
+// `renew auto` can replace an expired pass, and `queue when_full` uses it to identify a returning visitor.
 func (h *Handler) setPassCookie(w http.ResponseWriter, r *http.Request, text string, expires int64) {
 	ttl := h.keeper.Until(expires)
 	if h.RenewAuto || h.Queue == queueWhenFull {

@@ -97,8 +97,9 @@ func (h *Handler) newEntry(r *http.Request, v *visit) (e room.Entry, ok bool) {
 	return e, true
 }
 
-// directCounter returns a function that counts a confirmed pass against the free places of the request's network. It
-// may be called after the request has ended. since is when the visitor's unsettled place was issued.
+// directCounter returns a function that counts a confirmed pass against the free places of the request's network. The
+// function may be called after the request has ended. The since parameter is the issue time of the visitor's unsettled
+// place.
 func (h *Handler) directCounter(r *http.Request, since time.Time) func() {
 	network, counts := h.clientAddr(r)
 	if !counts {
@@ -113,7 +114,8 @@ func (h *Handler) directCounter(r *http.Request, since time.Time) func() {
 	}
 }
 
-// issuePlace signs the place of a session. The place is unsettled while the session is provisional.
+// issuePlace signs the place of a session. While the session is provisional, the place is marked as unsettled (it has
+// not passed the bot filter).
 func (h *Handler) issuePlace(v *visit, s *room.Session) error {
 	if v.place == "" {
 		v.flags = pass.NoJS | pass.Unbound
@@ -156,8 +158,8 @@ func (h *Handler) deferSpeculative(w http.ResponseWriter, r *http.Request) bool 
 	return true
 }
 
-// redirectForCookie issues an unsettled place and redirects the client to serveEnter. It returns false, and writes
-// nothing, if the client could not follow the redirects.
+// redirectForCookie tests whether the client keeps cookies: it issues an unsettled place and redirects the client to
+// serveEnter. It returns false, and writes nothing, if the client could not follow the redirects.
 func (h *Handler) redirectForCookie(w http.ResponseWriter, r *http.Request, route route) bool {
 	back := r.URL.RequestURI()
 	if !route.reachesClient() || request.LocalPath(back) != back || request.IsCrawler(r) || request.IsPreviewFetcher(r) {

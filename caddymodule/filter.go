@@ -70,8 +70,8 @@ func (h *Handler) filterRules() filterRules {
 // unsettled reports whether the place has yet to pass the bot filter.
 func (v *visit) unsettled() bool { return v.flags&pass.Open != 0 }
 
-// newPlace returns a visit with a new, unsigned place, ranked by the current time. The place is unsettled, unless the
-// room has `queue always` and no visitor is waiting.
+// newPlace returns a visit with a new, unsigned place, ranked by the current time. The place still has to pass the bot
+// filter, unless the room has `queue always` and no visitor is waiting.
 func (h *Handler) newPlace(r *http.Request, tid room.Tid, flags pass.Flags) (v visit, err error) {
 	if h.keeper.Keys() == nil {
 		return v, host.ErrNotReady
@@ -108,8 +108,8 @@ func (h *Handler) matchSuspectRule(r *http.Request) byte {
 	return byte(1 + slices.IndexFunc(h.Suspect, func(s Suspicion) bool { return h.matches(r, s.match) }))
 }
 
-// trySettle settles the place if the request meets the bot filter's requirements. Otherwise v.verdict holds what is
-// missing. The caller must sign the place afterwards.
+// trySettle runs the bot filter, and settles the place (counts it in the queue) if the request meets the requirements.
+// Otherwise v.verdict holds the unmet requirements. The caller must sign the place afterwards.
 func (h *Handler) trySettle(r *http.Request, v *visit, in *input) error {
 	rule := h.filterRules()
 	if tid, ok, _ := h.account(r); ok {
@@ -165,7 +165,8 @@ func (h *Handler) markSettled(r *http.Request, v *visit, slow bool) error {
 	return nil
 }
 
-// retrySettle tries to settle the unsettled place that a request presents, if any, and signs it again.
+// retrySettle runs the bot filter again if the request presents a place that has not passed it yet, and signs the place
+// again.
 func (h *Handler) retrySettle(r *http.Request, v *visit, in *input) error {
 	if v.place == "" || !v.unsettled() {
 		return nil
@@ -176,7 +177,7 @@ func (h *Handler) retrySettle(r *http.Request, v *visit, in *input) error {
 	return h.signPlace(v)
 }
 
-// ensurePlace gives a navigation a new place, or tries to settle the place that it presents.
+// ensurePlace gives a page navigation a new place, or runs the bot filter on the place that the request presents.
 func (h *Handler) ensurePlace(r *http.Request, v *visit, flags pass.Flags) {
 	if request.IsPrefetch(r) || request.IsEarlyData(r) {
 		return // speculative requests get no place
@@ -211,7 +212,8 @@ func (h *Handler) ensurePlace(r *http.Request, v *visit, flags pass.Flags) {
 	}
 }
 
-// settledBy returns the metric label for a place that has settled. The verdict is open only if the filter is not on.
+// settledBy returns the metric label for how a place passed the bot filter. v.Open can be true only if the filter is
+// off or in shadow mode.
 func settledBy(v botfilter.Verdict) string {
 	switch {
 	case v.SignIn:
@@ -262,14 +264,14 @@ func (h *Handler) workCost() int {
 	return botfilter.WorkCost
 }
 
-// clientAddr returns the client's IP address. counts reports whether the per-network limits apply to it.
+// clientAddr returns the client's IP address, and whether the per-network limits apply to it.
 func (h *Handler) clientAddr(r *http.Request) (addr netip.Addr, counts bool) {
 	text, _ := caddyhttp.GetVar(r.Context(), caddyhttp.ClientIPVarKey).(string)
 	addr, err := netip.ParseAddr(text)
 	return addr, err == nil && (h.Places.Private || !botfilter.Local(addr))
 }
 
-// settleJSON lists the ways in which an unsettled place can be settled.
+// settleJSON lists the ways in which a visitor can pass the bot filter.
 type settleJSON struct {
 	WaitS   int64           `json:"wait_s,omitempty"`
 	Work    json.RawMessage `json:"work,omitempty"`
@@ -278,12 +280,13 @@ type settleJSON struct {
 	TooNew  bool            `json:"too_new,omitempty"` // the visitor's account fails the Since check
 	// DelayS is the part of WaitS that a proof of work cannot skip, because the address is rate limited.
 	DelayS int64 `json:"delay_s,omitempty"`
-	// MissesDraw means that the lobby closes, in LobbyS seconds, before WaitS is over. Work helps if DelayS < LobbyS.
+	// MissesDraw means that the lobby closes before the wait of WaitS seconds is over. The lobby closes in LobbyS seconds.
+	// A proof of work still gets the visitor into the draw if DelayS < LobbyS.
 	MissesDraw bool  `json:"misses_draw,omitempty"`
 	LobbyS     int64 `json:"lobby_s,omitempty"`
 }
 
-// settleRequirements returns what the place needs in order to settle, or nil if it is settled.
+// settleRequirements returns the ways in which the place can pass the bot filter, or nil if it has passed.
 func (h *Handler) settleRequirements(v *visit, back string) *settleJSON {
 	switch {
 	case !v.unsettled():
@@ -356,12 +359,13 @@ func (h *Handler) checkFilter() error {
 // workMax is the upper limit of Places.Work. At this cost a slow phone needs minutes.
 const workMax = 1_000_000
 
-// bookedMark is added to the expiry of an unsettled place to show that it has a due time. Tokens have no spare bytes,
-// so the expiry encodes it as due + OpenLife + bookedMark, and Issued is the start of the wait. Older edges read Issued
-// the same way but add no mark, so their places are scheduled when they are presented here.
+// bookedMark is an offset added to the expiry of an unsettled place to show that the rate limiter has booked a due time
+// for it. Tokens have no spare bytes, so the expiry is set to due + OpenLife + bookedMark, and the Issued field holds
+// the start of the wait. Older edges use Issued the same way but add no offset, so their places get a due time when
+// they are presented here.
 const bookedMark = time.Second
 
-// openExpiry returns the expiry of an unsettled place's token.
+// openExpiry returns the token expiry of a place that has not passed the bot filter yet.
 func (v *visit) openExpiry() time.Time {
 	if v.due.IsZero() {
 		return v.since.Add(line.OpenLife)
@@ -369,7 +373,7 @@ func (v *visit) openExpiry() time.Time {
 	return v.due.Add(line.OpenLife + bookedMark)
 }
 
-// dueOf returns the due time encoded in a place token, or the zero time if it has none.
+// dueOf returns the rate limiter's due time that is encoded in a place token, or the zero time if it has none.
 func dueOf(tok *pass.Token) time.Time {
 	if tok.Flags&pass.Open == 0 || tok.Expires.Sub(tok.Issued) < line.OpenLife+bookedMark/2 {
 		return time.Time{}
@@ -386,8 +390,8 @@ func (h *Handler) booking(r *http.Request, rules filterRules, trusted bool) botf
 	return b
 }
 
-// schedulePlace applies the per-address rate limit to an unsettled place, and adds the delay to f. With preview it only
-// computes the delay, so that first requests, possibly from clients without cookies, consume no allowance.
+// schedulePlace applies the per-address rate limit to an unsettled place, and adds the delay to f. If preview is true,
+// it only computes the delay, so that first requests, possibly from clients without cookies, consume no allowance.
 func (h *Handler) schedulePlace(r *http.Request, v *visit, rules filterRules, f *botfilter.Facts, preview bool) {
 	if rules.mode == filterOff || rules.Accounts || f.Account || f.Code {
 		return

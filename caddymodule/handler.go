@@ -111,7 +111,7 @@ func (h *Handler) provisionVerifiers(ctx caddy.Context) (err error) {
 	return nil
 }
 
-// settings returns the room-wide settings with defaults applied. given reports whether this site sets any of them.
+// settings returns the room-wide settings with defaults applied, and whether this site sets any of them.
 func (h *Handler) settings() (set room.Settings, given bool) {
 	set = room.Settings{
 		Rate: h.Rate, RateMin: h.RateMin, RateMax: h.RateMax, Auto: h.RateMin != 0 || h.RateMax != 0, MaxActive: h.MaxActive,
@@ -177,7 +177,7 @@ func (h *Handler) provisionMatchers(ctx caddy.Context) error {
 	)
 }
 
-// loadMatchers loads the matcher modules in the named field of owner, and stores them in into.
+// loadMatchers loads the matcher modules in the named field of the owner struct, and stores them in *into.
 func loadMatchers(ctx caddy.Context, owner any, field string, raw caddyhttp.RawMatcherSets,
 	into *caddyhttp.MatcherSets) error {
 	if len(raw) == 0 {
@@ -216,7 +216,7 @@ func (h *Handler) bypasses(r *http.Request) (bool, error) {
 }
 
 // firstProtectedPath returns the literal prefix of the first protected path, or "/". It must run before the matchers
-// are provisioned, which converts their paths to lower case.
+// are provisioned, because provisioning converts their paths to lower case.
 func (h *Handler) firstProtectedPath() string {
 	paths := []string(h.Protect)
 	for _, set := range h.Match {

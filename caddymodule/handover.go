@@ -30,7 +30,7 @@ func (h *Handler) codeDigest(edition uint16, c pass.HandoverCode) (d room.Digest
 	return room.Digest(h.keeper.Keys().HandoverCodes(h.Room, edition).Digest(c)[:len(d)])
 }
 
-// parseHandoverCode parses a handover code typed by a visitor, and returns it with the current edition.
+// parseHandoverCode parses a handover code typed by a visitor, and returns it with the room's current edition.
 func (h *Handler) parseHandoverCode(text string) (c pass.HandoverCode, edition uint16, err error) {
 	edition, ready := h.keeper.Edition()
 	if !ready || h.keeper.Keys() == nil {
@@ -88,8 +88,8 @@ func (h *Handler) serveOffer(w http.ResponseWriter, r *http.Request) {
 	respond.JSON(w, http.StatusOK, out)
 }
 
-// offerPlace registers a handover offer with the owner, and returns its code and remaining time. If in has a code, it
-// only checks that offer, which needs no signature.
+// offerPlace registers a handover offer with the owner, and returns its code and remaining time. If the request body
+// already has a code, offerPlace only checks that existing offer, and requires no signature.
 func (h *Handler) offerPlace(ctx context.Context, v *visit,
 	in *input) (code pass.HandoverCode, left time.Duration, err error) {
 	if v.unsettled() {
@@ -169,7 +169,7 @@ func (h *Handler) rejectHandover(w http.ResponseWriter, r *http.Request, v *visi
 	}
 }
 
-// takeOver redeems the code in the request and returns the visit with its new place.
+// takeOver redeems the handover code in the request, and returns the visit with the place that it received.
 func (h *Handler) takeOver(r *http.Request, v visit, in *input) (visit, error) {
 	if v.pass != "" {
 		return v, errInsideHere
@@ -208,7 +208,7 @@ func (h *Handler) takeOver(r *http.Request, v visit, in *input) (visit, error) {
 // errInsideHere rejects a handover to a device that has a valid pass.
 var errInsideHere = errors.New("this device is already admitted: use the code after its pass has expired")
 
-// errUnsettled rejects an offer of an unsettled place.
+// errUnsettled rejects a handover offer for a place that has not passed the bot filter.
 var errUnsettled = errors.New("the place is not settled yet")
 
 // deviceDigest identifies the receiving device by its key or nonce, which makes handovers idempotent. Without either,

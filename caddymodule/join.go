@@ -157,7 +157,8 @@ func (h *Handler) signPlace(v *visit) (err error) {
 	return err
 }
 
-// placeTTL returns the TTL of a place issued at now. It excludes the time before the sale, and outlasts the sale.
+// placeTTL returns the TTL of a place issued at the given time. Time before the sale opens does not count against the
+// TTL, and the place stays valid until the sale has ended.
 func (h *Handler) placeTTL(now time.Time) time.Duration {
 	ttl := time.Duration(h.Place)
 	opens, ends := h.keeper.Sale()
@@ -194,7 +195,7 @@ func (h *Handler) parseAccessCode(text string) (serial uint32, uses int, err err
 	return h.keeper.Keys().AccessCodes(h.Room, edition).Read(text)
 }
 
-// redeemCode redeems an access code and gives v the granted rank, unless its current rank is better.
+// redeemCode redeems an access code and gives v the granted rank, unless v's current rank is earlier in the queue.
 func (h *Handler) redeemCode(ctx context.Context, v *visit, text string) error {
 	serial, uses, err := h.parseAccessCode(text)
 	if err != nil {

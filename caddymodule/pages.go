@@ -24,7 +24,8 @@ import (
 // pageBuffers pools the buffers into which pages are rendered.
 var pageBuffers = sync.Pool{New: func() any { return new(bytes.Buffer) }}
 
-// renderPage responds with the waiting page. The functions in changes modify the template data first.
+// renderPage responds with the waiting page. The optional functions in the changes parameter modify the template data
+// first.
 func (h *Handler) renderPage(w http.ResponseWriter, r *http.Request, v visit, view room.View, back string,
 	changes ...func(*page.Data)) {
 	status := h.Status
@@ -147,7 +148,7 @@ func (h *Handler) servePage(w http.ResponseWriter, r *http.Request) {
 	h.renderPage(w, r, v, view, h.safeReturn(back))
 }
 
-// safeReturn returns back if it is a path on this site, and h.Return otherwise. This prevents open redirects.
+// safeReturn returns its argument if that is a path on this site, and h.Return otherwise. This prevents open redirects.
 func (h *Handler) safeReturn(back string) string {
 	if back == "" || request.LocalPath(back) != back {
 		return h.Return

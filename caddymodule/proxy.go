@@ -59,7 +59,8 @@ func (h *Handler) serveWait(w http.ResponseWriter, r *http.Request) error {
 	})
 }
 
-// guardForwarded rewrites r to the forwarded request and calls guard, with allow in place of the site.
+// guardForwarded rewrites r to the request that a forward-auth proxy describes, and calls Handler.guard. If the request
+// may proceed, the allow handler runs instead of the site.
 func (h *Handler) guardForwarded(w http.ResponseWriter, r *http.Request, route route,
 	allow caddyhttp.HandlerFunc) error {
 	if fix := request.ApplyForwarded(r); fix != "" {
@@ -173,10 +174,12 @@ func (h *Handler) suspectProxy(r *http.Request, used botfilter.Usage) {
 	}
 }
 
-// proxyDelay is the delay that an address reaches at about 30 places over its allowance.
+// proxyDelay is the rate-limit delay at which an address is suspected of being an untrusted proxy. An address reaches
+// it at about 30 places over its allowance.
 const proxyDelay = 2 * time.Minute
 
-// suspectDelayedProxy detects an untrusted proxy by its rate-limit delay, which keeps it from reaching proxyPlaces.
+// suspectDelayedProxy detects an untrusted proxy by its rate-limit delay. The delay keeps such a proxy below the
+// proxyPlaces threshold, so suspectProxy would miss it.
 func (h *Handler) suspectDelayedProxy(r *http.Request, delay time.Duration) {
 	if delay >= proxyDelay && request.IsForwardedByUntrusted(r) {
 		h.reportProxy(r, "all visitors share the limit of one address")

@@ -79,8 +79,8 @@ func (h *Handler) replaceExpired(r *http.Request, v *visit, wait time.Duration) 
 	}
 }
 
-// refreshPass gets the current pass of v's session from the owner, and reports whether that succeeded. With a wait of 0
-// it waits until the call ends, and issues the pass even if its expiry is unchanged.
+// refreshPass gets the current pass of v's session from the owner, and reports whether that succeeded. If the wait
+// parameter is 0, it blocks until the call ends, and issues the pass even if its expiry is unchanged.
 func (h *Handler) refreshPass(r *http.Request, v *visit, purpose room.Purpose, wait time.Duration) bool {
 	p := line.PassRefresh{Refresh: v.refreshFor(purpose), Expired: v.pass == "", Wait: wait}
 	provisional := v.provisional

@@ -39,7 +39,7 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request, next caddyht
 	return nil
 }
 
-// guard passes a request for the site to next if it may proceed, and otherwise writes the room's response.
+// guard calls the next handler if a request for the site may proceed, and otherwise writes the room's response.
 func (h *Handler) guard(w http.ResponseWriter, r *http.Request, next caddyhttp.Handler, vars map[string]any,
 	route route) error {
 	if bypasses, err := h.bypasses(r); err != nil || bypasses {

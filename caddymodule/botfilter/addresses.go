@@ -6,9 +6,10 @@ import (
 	"time"
 )
 
-// Delays run in parallel, and a native solver is many times faster than a phone, so neither a delay nor a proof of work
-// limits the places of one address. A schedule does: above the address's allowance, each place is due later than the
-// previous one, by a growing interval. The Patience delay starts only when the place is due.
+// Neither a delay nor a proof of work limits the places of one address: delays run in parallel, and a native solver is
+// many times faster than a phone. Each address is therefore rate limited by a schedule. Above the address's allowance,
+// each place is due later than the previous one, by a growing interval. The Patience delay starts only when the place
+// is due.
 
 const (
 	addressesMax = 16384
@@ -21,13 +22,13 @@ const (
 	quietInterval = time.Second // between an address's unchallenged places while the queue is empty
 )
 
-// Pending is the progress of a place that does not count yet. The place's token stores it.
+// Pending holds the waiting times of a place that has not passed the bot filter yet. It is stored in the place's token.
 type Pending struct {
 	Since time.Time // the start of the Patience delay; in the future until the place is due
 	Due   time.Time // the earliest time at which it counts; zero until it is booked
 }
 
-// Booking is a request for a due time.
+// Booking is a request to the per-address rate limiter for a due time, the earliest time at which a place can count.
 type Booking struct {
 	Address netip.Addr // invalid for an address that is not limited
 	Tid     [16]byte
@@ -41,7 +42,7 @@ type Booking struct {
 	Preview  bool      // report the delay without using up a place of the address
 }
 
-// address is the schedule of an IPv4 address or an IPv6 /64. Times are Unix milliseconds.
+// address is the rate limiter state of an IPv4 address or an IPv6 /64. Times are Unix milliseconds.
 type address struct {
 	last   int64   // the latest due time
 	places float64 // places booked up to last, decayed by countHalfLife
@@ -56,8 +57,8 @@ type bookingKey struct {
 	edition uint16
 }
 
-// Schedule books a due time for a place that needs one, credits a solved challenge to it, and sets f.Delay and
-// f.Waited. The caller stores p in the place's token.
+// Schedule applies the per-address rate limit to a place. It books a due time if the place needs one, credits a solved
+// proof of work to the place, and sets f.Delay and f.Waited. The caller stores p in the place's token.
 //
 // A place that is not due yet may move to another address that has a place available now, as if it had joined there. A
 // place that would be due after the deadline, or in more than an hour, stays unbooked and may retry.
@@ -81,8 +82,8 @@ func (n *Networks) Schedule(now time.Time, b Booking, p *Pending, f *Facts) {
 	f.Delay, f.Waited = max(0, due.Sub(now)), waited
 }
 
-// book returns the due time of a place, and whether that time is now reserved for it. held is its previous due time, or
-// zero.
+// book returns the due time of a place, and whether that time is now reserved for it. The held parameter is the place's
+// previous due time, or zero.
 func (n *Networks) book(now time.Time, b *Booking, held time.Time) (due time.Time, booked bool) {
 	key := bookingKey{n.addressKey(b.Address), b.Tid, b.Rank, b.Edition}
 	if key.address == 0 {
@@ -118,8 +119,8 @@ func (a address) next(now time.Time, b *Booking) time.Time {
 	if excess <= 0 {
 		return now
 	}
-	// The number of places in a given time grows with the inverse square root of the step, so this factor gives all
-	// edges together the places of one.
+	// The number of places in a given time grows with the inverse square root of the step. With this factor, all edges
+	// together issue as many places as a single edge would.
 	edges := float64(max(1, b.Edges))
 	interval := min(excess*edges*edges*float64(intervalStep), float64(bookingRange))
 	if b.Trusted {
@@ -135,8 +136,9 @@ func (a address) count(at time.Time) float64 {
 	return a.places * math.Exp2(-float64(max(0, at.UnixMilli()-a.last))/float64(countHalfLife.Milliseconds()))
 }
 
-// allowance returns how many places an address gets at this edge without a delay. Several edges share one and a half
-// allowances, but each keeps at least half of one, because a load balancer may send an address to a single edge.
+// allowance returns how many places an address gets at this edge without a delay. With several edges, 1.5 times the
+// single-edge allowance is divided among them. Each edge still gets at least half of the single-edge allowance, because
+// a load balancer may send all of an address's requests to one edge.
 func (b *Booking) allowance() float64 {
 	places := float64(max(b.Free, FreePlaces))
 	if b.Trusted {
@@ -145,8 +147,8 @@ func (b *Booking) allowance() float64 {
 	return places * min(1, max(0.5, 1.5/float64(max(1, b.Edges))))
 }
 
-// QuietAllowed reports whether a place of the address may skip the filter because no visitor waits. An address gets its
-// allowance at once, and one place a second after that.
+// QuietAllowed reports whether the address's rate limit lets another place skip the filter while the queue is empty. An
+// address may use its whole allowance as a burst, and gets one place a second after that.
 func (n *Networks) QuietAllowed(now time.Time, b Booking) bool {
 	key := n.addressKey(b.Address)
 	n.lock.Lock()

@@ -14,7 +14,7 @@ const (
 	wideFree, narrowFree = 1000, 32
 )
 
-// Facts describes a visitor whose place is not settled yet. It is the input of Decide.
+// Facts describes a visitor whose place has not passed the bot filter yet. It is the input of Decide.
 type Facts struct {
 	Account bool // signed in at the site
 	Code    bool // has an access code
@@ -35,7 +35,7 @@ type Limits struct {
 	Accounts bool // an account is required
 }
 
-// Verdict reports whether a place counts and, if not, how the visitor can settle it.
+// Verdict is the bot filter's decision: whether a place counts in the queue and, if not, what the visitor must do.
 type Verdict struct {
 	By     string        // how the place was settled: account, code, trusted, free, work, captcha or waited
 	Open   bool          // the place does not count yet

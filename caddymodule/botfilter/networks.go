@@ -34,9 +34,9 @@ type Network struct {
 	Places int    `json:"places"`
 }
 
-// Networks counts places per network in fixed one-hour windows, each of which starts with a place. It stores only keyed
-// hashes, each for an hour after its last place, and evicts the least recently used above 65,536 networks. It stores
-// the schedules of up to 16,384 single addresses in the same way; see [Networks.Schedule].
+// Networks counts places per network in fixed one-hour windows. A network's window starts with its first place.
+// Networks are stored only as keyed hashes, for an hour after their last place, in an LRU cache of 65,536 entries. The
+// rate limiter state of up to 16,384 single addresses is stored in the same way; see [Networks.Schedule].
 //
 // It is safe for concurrent use.
 type Networks struct {
@@ -92,8 +92,8 @@ func (n *Networks) Add(now time.Time, addr netip.Addr) {
 	n.add(now, wide)
 }
 
-// AddAfter is a compare-and-swap form of Add. If the usage has grown beyond seen, it counts nothing and returns false,
-// and the caller must decide again.
+// AddAfter is a compare-and-swap form of Add. If the current usage exceeds the seen parameter, it counts nothing and
+// returns false, and the caller must decide again.
 func (n *Networks) AddAfter(now time.Time, addr netip.Addr, seen Usage) bool {
 	network, wide := n.keys(addr)
 	n.lock.Lock()
@@ -107,15 +107,16 @@ func (n *Networks) AddAfter(now time.Time, addr netip.Addr, seen Usage) bool {
 	return true
 }
 
-// Mark returns the first 8 of the 14 hex digits of the reference of addr's network. It is stored in place tokens, and
-// is part of the reference code that visitors give to the organiser.
+// Mark returns a short identifier of addr's network: the first 8 of the 14 hex digits of Network.Ref. It is stored in
+// place tokens, and is part of the reference code that visitors give to the organiser.
 func (n *Networks) Mark(addr netip.Addr) (mark [4]byte) {
 	network, _ := n.keys(addr)
 	binary.BigEndian.PutUint32(mark[:], uint32(network>>32))
 	return mark
 }
 
-// Marked returns the network with the given mark, if it has places in its current hour.
+// Marked looks up a network by the identifier that Mark returned. It finds only networks with places in their current
+// one-hour window.
 func (n *Networks) Marked(now time.Time, mark [4]byte) (network Network, ok bool) {
 	n.lock.Lock()
 	defer n.lock.Unlock()
@@ -214,8 +215,8 @@ func (n *Networks) forget(now time.Time) {
 	}
 }
 
-// within reports whether second is less than an hour from now, in either direction, so that counts reset if the clock
-// steps back further.
+// within reports whether the Unix time in the second parameter is less than an hour before or after now. Counts
+// therefore also reset if the clock steps back by more than an hour.
 func within(now time.Time, second uint32) bool {
 	passed := now.Unix() - int64(second)
 	return -hourSeconds < passed && passed < hourSeconds

@@ -42,9 +42,9 @@ type workParameters struct {
 	Salt      string `json:"salt"`
 }
 
-// NewWork returns a proof-of-work challenge for one place, as ALTCHA JSON. Solving it takes at most cost attempts, and
-// half as many on average; creating it takes one, about 50 µs. For ten minutes, all edges with the same key return the
-// same challenge for a place.
+// NewWork returns a proof-of-work challenge for one place, as ALTCHA JSON. The cost parameter is the maximum number of
+// attempts needed to solve it; the average is half of that. Creating it takes one attempt, about 50 µs. For ten
+// minutes, all edges with the same key return the same challenge for a place.
 func NewWork(
 	key []byte, tid [16]byte, rank uint64, edition uint16, room string, now time.Time, cost int,
 ) json.RawMessage {

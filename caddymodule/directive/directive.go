@@ -12,7 +12,8 @@ import (
 // Reader parses the arguments of a subdirective.
 type Reader = func(d *caddyfile.Dispenser) error
 
-// Block parses the block of the directive named of. Only the subdirectives in repeated may occur more than once.
+// Block parses a directive's block, calling the Reader of each subdirective. The parameter "of" is the directive's
+// name. Only the subdirectives listed in the repeated parameter may occur more than once.
 func Block(d *caddyfile.Dispenser, of string, readers map[string]Reader, repeated ...string) error {
 	seen := map[string]bool{}
 	for nesting := d.Nesting(); d.NextBlock(nesting); {
@@ -58,7 +59,8 @@ func Text(into *string) Reader {
 	}
 }
 
-// Parsed returns a Reader for one argument that parse accepts. want describes valid values for the error message.
+// Parsed returns a Reader for one argument that the parse function accepts. The want parameter describes valid values
+// for the error message.
 func Parsed(want string, parse func(text string) (ok bool)) Reader {
 	return func(d *caddyfile.Dispenser) error {
 		var text string

@@ -49,8 +49,8 @@ type loggedTids struct {
 	tids    room.Tids
 }
 
-// snapshotEvery is the number of batches between snapshots. It bounds the values that recovery reads, unless a crash
-// interrupted a compaction.
+// snapshotEvery is the number of batches between snapshots. It bounds the number of batches that recovery reads, unless
+// a crash interrupted a compaction.
 const snapshotEvery = 500
 
 func NewJournal(storage certmagic.Storage, name string) *Journal {

@@ -14,9 +14,9 @@ import (
 // lockName returns the name of the storage lock that a room's owner holds.
 func (j *Journal) lockName() string { return "waiting_room_" + filepath.Base(j.dir) }
 
-// lock acquires the room's storage lock, and calls slow if that takes over two seconds. Caddy's file storage needs up
-// to 10 s to detect a stale lock. To recover faster, the owner also holds an flock on the owner file, which the kernel
-// releases when the process dies.
+// lock acquires the room's storage lock, and calls the slow callback if that takes over two seconds. Caddy's file
+// storage needs up to 10 s to detect a stale lock. To recover faster, the owner also holds an flock on the owner file,
+// which the kernel releases when the process dies.
 func (j *Journal) lock(ctx context.Context, slow func()) error {
 	timer := time.AfterFunc(2*time.Second, slow)
 	defer timer.Stop()

@@ -7,8 +7,8 @@ import (
 	"io/fs"
 )
 
-// pack reads the journal into memory for a move to another storage, before Caddy closes this one. It reads nothing if
-// both storages have the same snapshot, which means that they are the same backend.
+// pack reads the journal into memory for a move to another storage, before Caddy closes the current storage. It reads
+// nothing if both storages have the same snapshot, which means that they are the same backend.
 func (j *Journal) pack(ctx context.Context, to *Journal) error {
 	j.packed = true
 	snapshot, err := j.storage.Load(ctx, j.snapshotKey())

@@ -34,8 +34,9 @@ func (j *Journal) partKey(first int64) string {
 	return path.Join(j.publicLogDir(), fmt.Sprintf("%016x.jsonl", first))
 }
 
-// loadPublicLog rebuilds the index. size is the number of entries at the snapshot, and batches hold the later ones.
-// After a crash between writing a part and its snapshot, the batches repeat that part's entries.
+// loadPublicLog rebuilds the index of the transparency log. The size parameter is the number of entries at the
+// snapshot, and the batches hold the later entries. After a crash between writing a part and its snapshot, the batches
+// repeat that part's entries.
 func (j *Journal) loadPublicLog(ctx context.Context, size int64, batches []room.Batch) error {
 	o := &j.publicLog
 	o.mu.Lock()
@@ -72,7 +73,7 @@ func (j *Journal) loadPublicLog(ctx context.Context, size int64, batches []room.
 	return nil
 }
 
-// readPart returns the entries of the part that starts at index first.
+// readPart returns the entries of the stored log part that starts at the given index.
 func (j *Journal) readPart(ctx context.Context, first int64) ([][]byte, error) {
 	text, err := j.storage.Load(ctx, j.partKey(first))
 	if err != nil {

@@ -32,7 +32,7 @@ type latency struct {
 	old    uint32
 }
 
-// begin records the start of a request, and returns the slot to pass to end.
+// begin records the start of a request, and returns its time slot. The caller passes the slot to latency.end.
 func (l *latency) begin(now time.Time) (slot int64) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -50,7 +50,7 @@ func (l *latency) begin(now time.Time) (slot int64) {
 	return slot
 }
 
-// end records the response to a request that began in slot.
+// end records the latency of a request that began in the given time slot.
 func (l *latency) end(slot int64, took time.Duration, now time.Time) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -68,7 +68,8 @@ func (l *latency) end(slot int64, took time.Duration, now time.Time) {
 	a.count[bucket(took)]++
 }
 
-// slot returns the slot number of now. Numbers start at 1, so that an unused slot is older than all others.
+// slot returns the number of the time slot that contains the given time. Numbers start at 1, so that an unused slot is
+// older than all others.
 func (l *latency) slot(now time.Time) int64 { return 1 + int64(max(0, now.Sub(l.origin))/latencySlot) }
 
 // bucket returns the histogram bucket of d. Bucket 0 holds durations of up to a millisecond.
@@ -131,7 +132,8 @@ func percentile(all *[latencyBuckets]uint32) (at int, n uint64) {
 	return at, n
 }
 
-// StartTimer starts measuring a site response. Call done when the headers arrive; further calls have no effect.
+// StartTimer starts measuring a site response. Call the returned function when the headers arrive; further calls have
+// no effect.
 func (k *Room) StartTimer() (done func()) {
 	l, began := &k.latency, time.Now()
 	slot := l.begin(began)

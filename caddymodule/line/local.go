@@ -81,7 +81,7 @@ func (l *local) waitForMove() {
 	}
 }
 
-// finishMove unblocks waitForMove, unless serving was cancelled by another storage change.
+// finishMove unblocks waitForMove, unless another storage change has cancelled the given context.
 func (l *local) finishMove(serving context.Context) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -140,7 +140,8 @@ func (l *local) run(ctx context.Context) {
 	}
 }
 
-// serve runs the room on the current storage until that is replaced or fails. It returns the journal that it used.
+// serve runs the room on the current storage until the storage is replaced or fails. It returns the journal that it
+// used.
 func (l *local) serve(ctx context.Context, last *Journal) (*Journal, error) {
 	l.mu.Lock()
 	config := l.config

@@ -21,8 +21,9 @@ import (
 // localStorageTimeout bounds one access to the stored local mode.
 const localStorageTimeout = 2 * time.Second
 
-// localMode is the passthrough that an operator switched on at this edge alone, because the owner was unreachable. It
-// is kept in Caddy's storage, so that a restart neither closes the site nor hides the period from the public log.
+// localMode is the passthrough mode that an operator switched on at this edge alone, because the owner was unreachable.
+// It is kept in Caddy's storage, so that after a restart visitors still reach the site, and the passthrough period is
+// still reported to the transparency log.
 type localMode struct {
 	on atomic.Bool
 
@@ -74,14 +75,14 @@ func (m *localMode) store() error {
 	return m.storage.Store(ctx, m.key, text)
 }
 
-// unreported returns the oldest switches that the owner has not recorded.
+// unreported returns the oldest local mode changes that the owner has not recorded.
 func (m *localMode) unreported() []room.LocalSwitch {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return slices.Clone(m.state.Unreported[:min(len(m.state.Unreported), room.SwitchesMax)])
 }
 
-// reported drops the n oldest switches, which the owner has recorded.
+// reported drops the n oldest local mode changes, which the owner has recorded.
 func (m *localMode) reported(n int) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -118,7 +119,8 @@ type Health struct {
 	AcceptsPasses bool
 }
 
-// ownerSilenceMax is longer than another node needs to take a room over.
+// ownerSilenceMax is how long the owner may fail to respond before it counts as unreachable. It is longer than a
+// failover to another node takes.
 const ownerSilenceMax = 5 * time.Second
 
 // Health returns the state of this edge without a call to the owner.

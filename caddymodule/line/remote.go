@@ -83,7 +83,8 @@ const (
 	registerBackoffMax = 5 * time.Second
 )
 
-// run registers the room with stockd on each request, and retries with backoff until that succeeds.
+// run registers the room with stockd whenever requestRegistration is called, and retries with backoff until the
+// registration succeeds.
 func (r *remote) run(ctx context.Context) {
 	for {
 		select {

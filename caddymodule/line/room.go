@@ -68,8 +68,8 @@ type Room struct {
 	owners    sync.WaitGroup // waits for the current owner, replaced owners that are still flushing, and the event queue
 }
 
-// servedFrontier holds the frontier document and records whether it was polled, so that the owner can detect an outage
-// in front of this edge.
+// servedFrontier holds the frontier document and records whether visitors have polled it. The owner uses that to detect
+// an outage between the visitors and this edge.
 type servedFrontier struct {
 	atomic.Pointer[Frontier]
 	polled atomic.Bool // since the last sync
@@ -124,7 +124,8 @@ type roomOwner interface {
 	run(ctx context.Context)
 }
 
-// New returns the named room for the named edge. The current time becomes the edge's incarnation number.
+// New returns a Room with the given room name and edge name. The current time becomes the edge's incarnation number,
+// which distinguishes restarts.
 func New(name, edge string) *Room {
 	now := time.Now()
 	return &Room{
@@ -168,7 +169,7 @@ func (k *Room) Start(config RoomConfig, keys *pass.Keyring, log *zap.Logger) {
 // Now returns the current time by the owner's clock, which all of the room's tokens use.
 func (k *Room) Now() time.Time { return time.Now().Add(time.Duration(k.clockOffset.Load())) }
 
-// Until returns the duration until moment, which is in Unix milliseconds by the owner's clock.
+// Until returns the duration until the given time, which is in Unix milliseconds by the owner's clock.
 func (k *Room) Until(moment int64) time.Duration {
 	k.mu.RLock()
 	defer k.mu.RUnlock()
@@ -206,7 +207,8 @@ func (k *Room) WaitForStorageMove() {
 	}
 }
 
-// setOwner stops the current owner and starts next, which must be configured. The caller holds the lock.
+// setOwner stops the current owner and starts the given one, which must already be configured. The caller holds the
+// lock.
 func (k *Room) setOwner(next roomOwner) {
 	if last := k.owner; last != nil {
 		k.stopOwner()
@@ -230,7 +232,7 @@ func (k *Room) setOwner(next roomOwner) {
 	k.owners.Go(func() { next.run(ctx) })
 }
 
-// Owner returns the room's owner. Like Keys, it returns nil before Start.
+// Owner returns the room's owner, or nil before Start.
 func (k *Room) Owner() host.Owner {
 	k.mu.RLock()
 	defer k.mu.RUnlock()
@@ -398,7 +400,8 @@ func (k *Room) recordSyncResult(err error, now time.Time) {
 	k.syncErr = err
 }
 
-// whenSynced requests syncs until ok returns true. It returns false if ctx is done or the room stops first.
+// whenSynced requests syncs until the ok callback returns true. It returns false if ctx is done or the room stops
+// first.
 func (k *Room) whenSynced(ctx context.Context, ok func(*room.Edge) bool) bool {
 	for {
 		k.mu.RLock()

@@ -14,16 +14,16 @@ import (
 )
 
 const (
-	// sessionCallsMax bounds the admissions, and separately the refreshes, that are in flight to the owner.
+	// sessionCallsMax limits the concurrent calls to the owner. Direct admissions and pass refreshes each have this limit.
 	sessionCallsMax = 128
-	// sessionTimeout bounds one such call.
+	// sessionTimeout is the timeout of one admission or pass refresh call to the owner.
 	sessionTimeout = 3 * time.Second
 	// cookiePause is how long an edge reuses the outcome room.OutcomeCookie, so that a flood of requests without
 	// cookies does not reach the owner.
 	cookiePause = 50 * time.Millisecond
-	// refreshReuse is how long requests with the same pass share the result of a refresh.
+	// refreshReuse is how long the result of a pass refresh is cached for other requests with the same pass.
 	refreshReuse = time.Second
-	// refreshesMax bounds the results that are kept.
+	// refreshesMax limits the number of cached pass refresh results.
 	refreshesMax = 1 << 14
 )
 
@@ -48,7 +48,7 @@ func newSessions() *sessions {
 	}
 }
 
-// sessionOwner returns the owner if it responded to the last sync and supports the calls of this file.
+// sessionOwner returns the owner if it responded to the last sync and implements host.SessionOwner.
 func (k *Room) sessionOwner() (host.SessionOwner, error) {
 	k.mu.RLock()
 	defer k.mu.RUnlock()
@@ -116,13 +116,14 @@ type PassRefresh struct {
 	room.Refresh
 	// Expired means that the presented pass is not valid any more.
 	Expired bool
-	// Wait is how long after the start of the call the request may wait for it. 0: until the call ends.
+	// Wait limits how long the request waits for the result, measured from the start of the shared call. If it is 0, the
+	// request waits until the call ends.
 	Wait time.Duration
-	// OnConfirm is called if the call confirms a provisional pass, even after Wait. It may be nil.
+	// OnConfirm is called if the call confirms a provisional pass, even if the request has stopped waiting. It may be nil.
 	OnConfirm func()
 }
 
-// refreshCall is one call to the owner. Its result may be read once done is closed.
+// refreshCall is one pass refresh call to the owner. Its result may be read once the done channel is closed.
 type refreshCall struct {
 	started time.Time
 	ended   time.Time // by the owner's clock
@@ -131,7 +132,8 @@ type refreshCall struct {
 	err     error
 }
 
-// reusable reports whether the call is in flight, ended just now, or found that the session has ended, which is final.
+// reusable reports whether another request may share the call's result. That is the case if the call is in flight, has
+// just finished, or found that the session has ended, which is final.
 func (c *refreshCall) reusable(now time.Time) bool {
 	select {
 	case <-c.done:

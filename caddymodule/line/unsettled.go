@@ -5,17 +5,18 @@ import (
 	"time"
 )
 
-// OpenLife is the TTL of an unsettled place. A visitor who returns later gets a new rank.
+// OpenLife is the TTL of an unsettled place, one that has not passed the bot filter. A visitor who returns later gets a
+// new rank.
 const OpenLife = 10 * time.Minute
 
-// unsettledCounter counts unsettled places by the minute in which they were issued, so that it needs neither timers nor
-// state per place.
+// unsettledCounter counts the places that have not passed the bot filter. It buckets them by the minute in which they
+// were issued, so that it needs neither timers nor state per place.
 type unsettledCounter struct {
 	mu      sync.Mutex
 	minutes [OpenLife/time.Minute + 1]struct{ at, n int64 }
 }
 
-// add adjusts the count of the places issued at stamped by n.
+// add adds n to the count of the places issued in the minute of the given time.
 func (o *unsettledCounter) add(stamped time.Time, n int64) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -41,10 +42,10 @@ func (o *unsettledCounter) count(now time.Time) (n int64) {
 	return n
 }
 
-// Opened records an unsettled place that was issued at stamped.
+// Opened counts a place that was issued at the given time and has not passed the bot filter yet.
 func (k *Room) Opened(stamped time.Time) { k.unsettled.add(stamped, 1) }
 
-// Closed reverses Opened, when the place is settled or replaced.
+// Closed reverses Opened, when the place passes the bot filter or is replaced.
 func (k *Room) Closed(stamped time.Time) {
 	if now := k.Now(); stamped.After(now) { // a delayed place; a future minute would displace a current one
 		stamped = now
@@ -52,5 +53,5 @@ func (k *Room) Closed(stamped time.Time) {
 	k.unsettled.add(stamped, -1)
 }
 
-// OpenPlaces returns the number of unsettled places.
+// OpenPlaces returns the number of unexpired places that have not passed the bot filter.
 func (k *Room) OpenPlaces() int64 { return k.unsettled.count(k.Now()) }

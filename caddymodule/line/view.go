@@ -59,8 +59,8 @@ type Place struct {
 	Drawn   bool // the owner has stored the place in the lobby's list
 }
 
-// Stamp issues a place whose rank is the current time; see room.Edge.Stamp. If quiet is true and the queue is empty,
-// the place is settled immediately.
+// Stamp issues a place whose rank is the current time; see room.Edge.Stamp. If the quiet parameter is true and the
+// queue is empty, the place skips the bot filter and counts immediately.
 func (k *Room) Stamp(tid room.Tid, quiet bool) (p Place, err error) {
 	k.mu.Lock()
 	defer k.mu.Unlock()

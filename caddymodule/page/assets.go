@@ -44,7 +44,8 @@ var assetTypes = map[string]string{
 	"logo.svg":    "image/svg+xml",
 }
 
-// verifyName is the one asset that is not embedded here, but passed to New.
+// verifyName is the file name of the receipt verification script, the only asset that is passed to New instead of being
+// embedded here.
 const verifyName = "verify.js"
 
 type asset struct {

@@ -19,16 +19,17 @@ const (
 	cachedReturnMax = 256
 )
 
-// cachedPage is a rendered page, split at the first poll delay and the reference. last is nil if it has no reference.
+// cachedPage is a rendered page, split at the two per-visitor values: the first poll delay and the support reference.
+// The field named last is nil if the page has no reference.
 type cachedPage struct {
 	before, after, last []byte
 	deflated            deflated
 }
 
 const (
-	// firstPollPlaceholder marks the position of the first poll delay. No real delay is this long.
+	// firstPollPlaceholder marks where the first poll delay is inserted into a cached page. No real delay is this long.
 	firstPollPlaceholder = 8640000000000077
-	// referencePlaceholder marks the position of the reference.
+	// referencePlaceholder marks where the visitor's support reference is inserted into a cached page.
 	referencePlaceholder = "8640000000000078"
 )
 

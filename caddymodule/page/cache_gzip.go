@@ -54,7 +54,8 @@ func (p *Page) Gzip(to *bytes.Buffer, d Data) bool {
 	return true
 }
 
-// deflate compresses text. end is Flush, which aligns the output to a byte boundary, or Close, which ends the stream.
+// deflate compresses text and then calls the end function: either Flush, which aligns the output to a byte boundary, or
+// Close, which ends the stream.
 func deflate(text []byte, end func(*flate.Writer) error) []byte {
 	var out bytes.Buffer
 	w := deflaters.Get().(*flate.Writer)

@@ -2,7 +2,7 @@ package page
 
 import "strings"
 
-// Captcha describes the CAPTCHA that a visitor can solve instead of waiting for their place to settle.
+// Captcha describes the CAPTCHA that a visitor can solve to skip the bot filter's delay.
 type Captcha struct {
 	Provider string `json:"provider"` // turnstile, hcaptcha or recaptcha
 	Script   string `json:"script"`   // the URL of the provider's script

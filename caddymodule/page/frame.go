@@ -29,7 +29,7 @@ var frameTemplate = func() *template.Template {
 	return template.Must(template.New("frame.html").Parse(string(text)))
 }()
 
-// RenderFrame writes the page for cross-site frames, which is a link that opens Return in a new tab.
+// RenderFrame writes the page for cross-site frames. It shows a link that opens d.Return in a new tab.
 func (p *Page) RenderFrame(w io.Writer, d Data) error {
 	if p.locales[d.Lang] == nil {
 		d.Lang = DefaultLocale

@@ -107,7 +107,7 @@ func (l locale) valid(seconds int64) string {
 	return strings.ReplaceAll(l["valid_hours"], "{n}", l.number(seconds/3600))
 }
 
-// roundWait returns the shortest wait that is displayed in the same way as seconds.
+// roundWait returns the shortest wait that is displayed in the same way as the given number of seconds.
 func roundWait(seconds int64) int64 {
 	switch {
 	case seconds < 60:
@@ -133,7 +133,7 @@ func waitBand(seconds int64) (low, high int64) {
 	return max(low, 1), low + step
 }
 
-// roundCount rounds numbers from 200 down to their two or three leading digits, so that they do not look exact.
+// roundCount rounds a number of 200 or more down to its two or three leading digits, so that it does not look exact.
 func roundCount(n int64) int64 {
 	unit := int64(1)
 	for n/unit >= 200 {

@@ -60,11 +60,14 @@ type Data struct {
 	StockHeld int64
 	// TicketsPerPlace is the expected number of tickets per visitor ahead; values below 1 count as 1.
 	TicketsPerPlace float64
-	// Settle is the requirement of an unsettled place: "wait" or "sign-in". It is empty for a settled place.
+	// Settle is the bot filter's requirement for the place: "wait" or "sign-in". It is empty once the place has passed the
+	// filter.
 	Settle string
-	// SettleWaitS is the duration of "wait" in seconds. Without JavaScript, the page reloads after it.
+	// SettleWaitS is the bot filter's delay in seconds, if Settle is "wait". Without JavaScript, the page reloads after
+	// it.
 	SettleWaitS int64
-	// MissesDraw reports whether the lobby closes before "wait" is over. SettleWaitS then ends with the lobby.
+	// MissesDraw reports whether the lobby closes before the bot filter's delay is over. SettleWaitS is then the time
+	// until the lobby closes.
 	MissesDraw bool
 	// SignIn is the URL that signs the visitor in and returns here, or empty if that would not help. The page shows it in
 	// the announced state, for unsettled places and in the slow lane.
@@ -75,7 +78,7 @@ type Data struct {
 	// the visitor can give to the organiser.
 	Slow      bool
 	Reference string
-	// TurnOver reports that the place has a new rank because the visitor's turn expired.
+	// TurnOver reports that the visitor was requeued after reaching the time limit for staying admitted.
 	TurnOver bool
 	// Captcha must be set if the room has a provider, so that CSP allows its script.
 	Captcha *Captcha
@@ -264,8 +267,8 @@ func (v *view) setOpening(l locale) {
 	}
 }
 
-// isPlainPath reports whether text is a local path without a query that needs no escaping: segments of letters, digits,
-// ".", "_", "~" and "-", separated by single slashes.
+// isPlainPath reports whether text is a local path that has no query and needs no escaping: segments of letters,
+// digits, ".", "_", "~" and "-", separated by single slashes.
 func isPlainPath(text string) bool {
 	if len(text) < 2 || text[0] != '/' {
 		return false

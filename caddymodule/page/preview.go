@@ -8,7 +8,7 @@ import (
 	"strings"
 )
 
-// Preview is the content of a link preview. Of Data it uses the title, the language and the event.
+// Preview is the content of a link preview. Only the title, the language and the event of its Data are used.
 type Preview struct {
 	Data
 	// URL is the shared link and Image the event's image, both absolute. Image may be empty.

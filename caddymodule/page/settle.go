@@ -9,11 +9,12 @@ import (
 // SettleStep is the number of seconds to which a displayed delay is rounded up, so that visitors share cached pages.
 const SettleStep = 5
 
-// longSettle is the wait, in seconds, beyond which the page shows minutes, and reloads before the wait is over.
+// longSettle is the threshold, in seconds, for a long bot filter delay. Above it, the page shows the delay in minutes,
+// and reloads before the delay is over.
 const longSettle = 60
 
-// setSettle sets the state and refresh interval of an unsettled place. It uses only fields that custom templates
-// written for earlier releases also display.
+// setSettle sets the state and reload interval for a place that has not passed the bot filter. It uses only fields that
+// custom templates written for earlier releases also display.
 func (v *view) setSettle() {
 	if v.State != "announced" && v.Settle == "" && !v.Slow {
 		v.SignIn = ""

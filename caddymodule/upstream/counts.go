@@ -136,7 +136,7 @@ func (l *availability) add(section string, free, held int64) {
 	}
 }
 
-// releasedOneIn estimates how many held tickets will be released: one in this many.
+// releasedOneIn is the divisor that estimates how many held tickets will be released: held / releasedOneIn.
 const releasedOneIn = 10
 
 // recordAvailability updates an event's counts from the body of an availability response.

@@ -24,7 +24,8 @@ type flights struct {
 	all map[string]*flight
 }
 
-// join returns the flight for key. If first is true, the caller must send the request and call finish.
+// join returns the shared request for key, creating it if necessary. If the boolean is true, the caller created it, and
+// must send the request and call finish.
 func (f *flights) join(key string) (call *flight, first bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()

@@ -29,7 +29,7 @@ type StockdNodes struct {
 }
 
 // Secret resolves a secret that is given as a file path or as a single placeholder. A placeholder's value is never
-// treated as a path, because one key in 64 starts with a slash. A missing or empty secret is an error.
+// treated as a path, because one base64 key in 64 starts with a slash. A missing or empty secret is an error.
 func Secret(value string) (string, error) {
 	text, err := caddy.NewReplacer().ReplaceOrErr(value, true, true)
 	if err != nil {

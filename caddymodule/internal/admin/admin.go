@@ -201,7 +201,8 @@ func explainJSONError(err error) string {
 		wrong.Field[strings.LastIndex(wrong.Field, ".")+1:], want, wrong.Value)
 }
 
-// CountsByLabel returns a room's values of a counter with two labels, keyed by the label other than "room".
+// CountsByLabel returns one room's values of a counter. The counter must have the label "room" and one other label,
+// whose values are the keys of the result.
 func CountsByLabel(counter *prometheus.CounterVec, room string) map[string]float64 {
 	all := make(chan prometheus.Metric)
 	go func() {

@@ -56,11 +56,12 @@ func ownerError(err error) error {
 		"the change may not have been stored: %v; check the room before you retry", err)
 }
 
-// modeChangeTimeout is how long passthrough and enforce wait for an owner that has stopped responding to syncs.
+// modeChangeTimeout is how long the "passthrough" and "enforce" actions wait for an owner that has stopped responding
+// to syncs.
 const modeChangeTimeout = time.Second
 
-// changeMode applies the action passthrough or enforce. If the owner is unreachable, passthrough applies to this edge
-// only. enforce always ends such a local passthrough.
+// changeMode applies the "passthrough" or "enforce" action. If the owner is unreachable, "passthrough" applies to this
+// edge only. "enforce" always ends such a local passthrough.
 func changeMode(ctx context.Context, k *line.Room, c host.Change) error {
 	if err := host.CheckReason(c.Reason); err != nil {
 		return ownerError(err)
@@ -91,7 +92,7 @@ func changeMode(ctx context.Context, k *line.Room, c host.Change) error {
 	return nil
 }
 
-// codesJSON is the response of the action codes.
+// codesJSON is the response of POST /codes, which issues access codes.
 type codesJSON struct {
 	Edition uint16   `json:"edition"`
 	First   uint32   `json:"first"` // serial number of Codes[0]

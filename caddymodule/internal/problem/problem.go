@@ -38,7 +38,7 @@ func (p Document) WithJoin(path string) Document {
 	return p
 }
 
-// As returns a copy of p with the type, title and status of other.
+// As returns a copy of p with the type, title and status of the other document.
 func (p Document) As(other Document) Document {
 	p.Type, p.Title, p.Status = other.Type, other.Title, other.Status
 	return p

@@ -32,7 +32,8 @@ func IsNavigation(r *http.Request) bool {
 const documentAccept = "text/html,application/xhtml+xml,application/xml;q=0.9"
 
 // isRelayedNavigation recognizes a navigation that a service worker has passed to fetch, which resets Sec-Fetch-Dest to
-// "empty". If the worker builds a new request, the mode changes as well, and only Accept is left.
+// "empty". If the worker builds a new request, Sec-Fetch-Mode changes as well, and only the Accept header identifies
+// the navigation.
 func isRelayedNavigation(r *http.Request) bool {
 	return r.Header.Get("Sec-Fetch-Mode") == "navigate" || strings.HasPrefix(r.Header.Get("Accept"), documentAccept)
 }

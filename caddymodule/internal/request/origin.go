@@ -86,8 +86,8 @@ func ApplyForwarded(r *http.Request) (fix string) {
 	return ""
 }
 
-// ForwardedValue returns the value of a header that proxies send under either of two names. If the values differ, the
-// client must have supplied one of them, and same is false.
+// ForwardedValue returns the value of a header that proxies send under either of two names. The boolean is false if the
+// two values differ, which means that the client supplied one of them.
 func ForwardedValue(r *http.Request, name, otherName string) (value string, same bool) {
 	for _, values := range [][]string{r.Header[name], r.Header[otherName]} {
 		for _, next := range values {

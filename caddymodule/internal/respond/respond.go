@@ -13,8 +13,8 @@ import (
 	"ticketrush/caddymodule/internal/request"
 )
 
-// SetHeaders sets headers from alternating canonical names and values, with a single allocation. The header keeps
-// slices of pairs, which must not be shared, because other handlers may modify values in place.
+// SetHeaders sets headers from alternating canonical names and values, with a single allocation. The header values
+// alias the pairs slice. Do not share that slice between calls, because other handlers may modify values in place.
 func SetHeaders(h http.Header, pairs ...string) {
 	for i := 0; i+1 < len(pairs); i += 2 {
 		h[pairs[i]] = pairs[i+1 : i+2 : i+2]
@@ -50,7 +50,8 @@ func JSON(w http.ResponseWriter, status int, v any) {
 	_, _ = w.Write(body)
 }
 
-// Bytes responds with body, with its gzipped form gz if the client accepts that, or with 304 if etag matches.
+// Bytes responds with body, or with its gzipped form gz if the client accepts gzip. It responds with 304 if the
+// client's ETag matches.
 func Bytes(w http.ResponseWriter, r *http.Request, body, gz []byte, etag string) {
 	h := w.Header()
 	SetHeaders(h, "Etag", etag)
@@ -70,8 +71,9 @@ func Bytes(w http.ResponseWriter, r *http.Request, body, gz []byte, etag string)
 	}
 }
 
-// Stream calls from to write a body to w. If from fails before writing anything, Stream returns the error. If it fails
-// later, Stream aborts the connection, so that the client cannot mistake a truncated body for a complete one.
+// Stream writes a response body to w by calling the given function. If the function fails before writing anything,
+// Stream returns the error. If it fails later, Stream aborts the connection, so that the client cannot mistake a
+// truncated body for a complete one.
 func Stream(w io.Writer, from func(io.Writer) error) error {
 	to := &trackingWriter{Writer: w}
 	err := from(to)
