@@ -115,8 +115,8 @@ func (h *Handler) acceptPlace(v *visit, tok *pass.Token, text string, now time.T
 	return true
 }
 
-// acceptPass stores an authentic pass in v and returns true if its session is active. If the pass predates both this
-// edge's start and the owner's, the edge cannot know, and checks with the owner.
+// acceptPass stores an authentic pass in v and returns true if its session is active. If the pass was issued before
+// both this edge and the owner started, the edge cannot know whether it was revoked, and checks with the owner.
 func (h *Handler) acceptPass(r *http.Request, v *visit, tok *pass.Token, text string) bool {
 	err := h.keeper.Alive(tok)
 	if err != nil && !errors.Is(err, room.ErrUnsure) {
@@ -138,7 +138,7 @@ func (v *visit) setPass(tok *pass.Token, text string) {
 	v.issued, v.expires = tok.Issued.UnixMilli(), tok.Expires.UnixMilli()
 }
 
-// confirmWithOwner reports whether the owner accepts v's pass, which it renews in the process.
+// confirmWithOwner reports whether the owner accepts v's pass. The check also renews the pass.
 func (h *Handler) confirmWithOwner(r *http.Request, v *visit) bool {
 	if h.RenewAuto || v.provisional {
 		return h.refreshPass(r, v, h.purpose(r, v), 0)
@@ -168,7 +168,7 @@ func (h *Handler) appendTokens(r *http.Request, list []string, secureName, plain
 // bound reports whether the place is bound to a browser's key.
 func (v *visit) bound() bool { return v.place != "" && v.flags&pass.Unbound == 0 }
 
-// turnOver reports whether the place has a new rank because the visitor's turn ended.
+// turnOver reports whether the visitor was requeued after reaching the time limit for staying admitted.
 func (v *visit) turnOver() bool { return v.place != "" && v.flags&pass.TurnOver != 0 }
 
 // inDraw reports whether the owner has entered this lobby place in the draw. The flag is stored in the token.
@@ -177,8 +177,8 @@ func (v *visit) inDraw() bool { return v.place != "" && v.rank == 0 && v.flags&p
 // slow reports whether the place is in the slow lane.
 func (v *visit) slow() bool { return v.place != "" && room.RankClass(v.rank) == room.ClassSlow }
 
-// reference returns the support reference shown to a visitor whom the filter delays, or "" for other visitors. It
-// consists of a prefix of the visitor ID, the network's mark and the index of the Suspect rule.
+// reference returns the support reference shown to a visitor whom the bot filter delays, or "" for other visitors. It
+// consists of a prefix of the visitor ID, the network's short hash and the index of the Suspect rule.
 func (v *visit) reference() string {
 	if !v.slow() && !v.verdict.Open {
 		return ""

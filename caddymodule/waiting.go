@@ -164,7 +164,7 @@ func (h *Handler) admitShadowDirectly(r *http.Request, v *visit) bool {
 }
 
 // decideShadow returns the decision that the room would have made. It issues places and claims slots without delaying
-// the request, so that the queue evolves as if it were enforced. site sets the cookie of a new place.
+// the request, so that the queue evolves as if it were enforced. The given siteWriter sets the cookie of a new place.
 func (h *Handler) decideShadow(r *http.Request, site *siteWriter) string {
 	v := site.visit
 	counts := !request.IsPrefetch(r) && !request.IsEarlyData(r)

@@ -30,7 +30,8 @@ func (c *Client) Room(name string) *Room {
 }
 
 const (
-	// syncTimeout limits a sync, which the next one repeats anyway. It is longer than a takeover by another node.
+	// syncTimeout is the timeout of a sync. It is longer than a failover to another node takes. A timeout loses nothing,
+	// because the next sync resends the data.
 	syncTimeout = 5 * time.Second
 	// syncHeaderTimeout limits one attempt of a sync.
 	syncHeaderTimeout = 2 * time.Second
@@ -46,8 +47,8 @@ func (r *Room) post(ctx context.Context, path string, in, out any) error {
 	return r.do(ctx, roomRequest{method: http.MethodPost, path: path, in: in, out: out})
 }
 
-// Enter creates the room with the given settings if it does not exist. An existing room is not changed; the result has
-// its settings and their differences from set.
+// Enter creates the room with the given settings if it does not exist. An existing room is not changed; the result
+// holds its settings and how they differ from the requested ones.
 func (r *Room) Enter(ctx context.Context, set room.Settings) (entered RoomEntered, err error) {
 	err = r.do(ctx, roomRequest{method: http.MethodPut, in: RoomEnter{set}, out: &entered})
 	return entered, err

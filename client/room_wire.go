@@ -92,7 +92,8 @@ func DecodeSynced(text []byte) (*room.Answer, error) {
 	return &a, nil
 }
 
-// RoomClaim is room.Claim with a duration instead of a deadline, because clocks differ.
+// RoomClaim is the wire form of room.Claim. It has a duration instead of a deadline, because the clocks of edge and
+// owner differ.
 type RoomClaim struct {
 	Tid    room.Tid `json:"tid"`
 	Rank   uint64   `json:"rank"`
@@ -100,7 +101,7 @@ type RoomClaim struct {
 	WaitMs int64    `json:"wait_ms"`
 }
 
-// RoomRenew requests the renewal of a pass. A LifeMs of 0 selects the room's TTL.
+// RoomRenew requests the renewal of a pass. If LifeMs is 0, the room's default pass TTL applies.
 type RoomRenew struct {
 	Tid     room.Tid `json:"tid"`
 	Renewal uint16   `json:"renewal"`
@@ -128,7 +129,8 @@ type RoomEnded struct {
 	Ended []int `json:"ended"`
 }
 
-// RoomBan revokes an admission, and rejects the visitor's claims until Until, in Unix milliseconds.
+// RoomBan revokes an admission and bans the visitor from claiming a pass. The Until field is the end of the ban, in
+// Unix milliseconds.
 type RoomBan struct {
 	Tid   room.Tid `json:"tid"`
 	Until int64    `json:"until"`
@@ -146,7 +148,7 @@ type RoomRedeemed struct {
 	Rank uint64 `json:"rank"`
 }
 
-// RoomOffer registers a handover code for a place. With Look, it only queries the code's status.
+// RoomOffer registers a handover code for a place. If the Look field is true, it only queries the code's status.
 type RoomOffer struct {
 	Place room.Place  `json:"place"`
 	Code  room.Digest `json:"code"`
@@ -158,7 +160,7 @@ type RoomOffered struct {
 	LeftMs int64 `json:"left_ms"`
 }
 
-// RoomHandover takes over the place that a handover code was registered for.
+// RoomHandover redeems a handover code, which moves the code's place to the requesting device.
 type RoomHandover struct {
 	Code  room.Digest `json:"code"`
 	Taker room.Digest `json:"taker"`
@@ -170,7 +172,7 @@ type RoomIssue struct {
 	Reason string `json:"reason"`
 }
 
-// RoomCodes is the response to RoomIssue. The numbers are consecutive, starting at First.
+// RoomCodes is the response to RoomIssue. The serial numbers are consecutive, and the First field holds the lowest.
 type RoomCodes struct {
 	First uint32 `json:"first"`
 }

@@ -68,7 +68,8 @@ type RoutesDocument struct {
 
 const routesMax = 4 << 20 // bytes of a document
 
-// Routes maps partitions to their owners. The higher epoch wins, so a delayed update never overwrites a newer one.
+// Routes is the routing table that maps partitions to their owners. The route with the higher epoch wins, so a delayed
+// update never overwrites a newer one.
 type Routes struct {
 	mu      sync.RWMutex
 	version string
@@ -89,8 +90,8 @@ func (r *Routes) notifyChange() {
 	r.changed = make(chan struct{})
 }
 
-// isStale reports whether addr is no longer the right node for k, because the partition has a new owner or the node has
-// left the cluster. changed is closed when the result may have changed.
+// isStale reports whether addr is no longer the right node for the call, because the partition has a new owner or the
+// node has left the cluster. The returned channel is closed when the result may have changed.
 func (r *Routes) isStale(addr string, k *call) (yes bool, changed <-chan struct{}) {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
@@ -173,8 +174,8 @@ func (r *Routes) Merge(d *RoutesDocument) (claimed []string) {
 	return claimed
 }
 
-// hint applies the owner named in a 421 response, and reports whether the route changed. For an unknown node, only that
-// one address is recorded; requests for its other listener go to any node.
+// hint updates a route with the owner named in a 421 response, and reports whether the route changed. If that node is
+// unknown, only the given address is recorded, and requests for its other listener (API or internal) go to any node.
 func (r *Routes) hint(part stock.PartitionID, addr string, epoch int64, internal bool) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -40,7 +40,7 @@ type AccessCodes struct {
 	keys [][]byte // the first signs; all verify
 }
 
-// AccessCodes returns the codes of one edition of a room.
+// AccessCodes returns the generator and verifier of access codes for one edition of a room.
 func (k *Keyring) AccessCodes(room string, edition uint16) AccessCodes {
 	use := fmt.Sprintf("code/%s/%d", room, edition)
 	// Also accept all other keys, because earlier versions signed with the current one.

@@ -50,7 +50,7 @@ func (k *DeviceKey) Short() (b [8]byte) {
 	return b
 }
 
-// Signed reports whether signature, in base64url of the WebCrypto format, is a valid signature of text by k.
+// Signed reports whether k has signed the given text. The signature is in WebCrypto's format, encoded as base64url.
 func (k *DeviceKey) Signed(text, signature string) bool {
 	raw, ok := decodeExact(signatureBytes, signature)
 	if !ok || k.public == nil {

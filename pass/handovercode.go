@@ -26,7 +26,7 @@ type HandoverCode uint64
 // HandoverCodes generates and checks the handover codes of one edition of a room.
 type HandoverCodes struct{ key []byte }
 
-// HandoverCodes returns the codes of one edition of a room.
+// HandoverCodes returns the generator and verifier of handover codes for one edition of a room.
 func (k *Keyring) HandoverCodes(room string, edition uint16) HandoverCodes {
 	return HandoverCodes{k.Lasting(fmt.Sprintf("handover/%s/%d", room, edition), 32)}
 }

@@ -169,7 +169,8 @@ func (k *Keyring) Marks() []string {
 	return marks
 }
 
-// Shares reports whether k has a verifying key in common with the keyring whose Marks are given.
+// Shares reports whether k has a verifying key in common with another keyring. The argument holds that keyring's key
+// fingerprints, as returned by Marks.
 func (k *Keyring) Shares(marks []string) bool {
 	return slices.ContainsFunc(k.Marks(), func(mark string) bool { return slices.Contains(marks, mark) })
 }

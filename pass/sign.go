@@ -31,9 +31,9 @@ func (k *Keyring) Sign(t *Token) (string, error) {
 	return string(m.text[:]), nil
 }
 
-// Verify authenticates a token, checks its type, room and expiry, and decodes it into out. On error, out is unchanged.
-// want and room must come from the caller's configuration, never from the token. The caller must check that out.Edition
-// is the room's current edition.
+// Verify authenticates a token, checks its type, room and expiry, and decodes it into *out, which is unchanged on
+// error. The expected type and room must come from the caller's configuration, never from the token. The caller must
+// check that out.Edition is the room's current edition.
 func (k *Keyring) Verify(text string, want Type, room uint32, now time.Time, out *Token) error {
 	if len(text) != TextLen {
 		return ErrMalformed

@@ -45,12 +45,13 @@ type Document struct {
 	Poll       []PollStep `json:"poll"`
 	Now        time.Time  `json:"-"`
 
-	// Backlog counts, by rank, the called visitors who are claiming but have no pass yet. They precede all waiting
-	// visitors.
+	// Backlog is a histogram, by rank, of the visitors whom the frontier has passed and who are claiming but have no pass
+	// yet. They precede all waiting visitors.
 	Backlog histogram `json:"backlog,omitempty"`
 	// Waits maps a position to its estimated wait, by Group. Older owners publish only Speed.
 	Waits []waitCurve `json:"waits,omitempty"`
-	// TicketsPerPlace is the average number of tickets taken per called place, or 0 if that is at most one.
+	// TicketsPerPlace is the average number of tickets taken per place that the frontier has passed, or 0 if that is at
+	// most one.
 	TicketsPerPlace float64 `json:"tickets_per_place,omitzero"`
 }
 
@@ -88,8 +89,8 @@ func timeFromMillis(ms int64) time.Time {
 	return time.UnixMilli(ms).UTC()
 }
 
-// speed returns the places per second from which visitors schedule their polls. It is the measured speed if there is
-// one, otherwise the speed that the rate allows, or 0 if the room is full.
+// speed returns the queue's speed in places per second, which visitors use to schedule their polls. It is the measured
+// speed if there is one, otherwise the speed that the rate allows, or 0 if the room is full.
 func (r *Room) speed(g Group) float64 {
 	speed := r.pacer.speed(g)
 	if speed > 0 || len(r.state.Inside) >= r.state.Limits.MaxActive {
@@ -219,7 +220,7 @@ func ReadDocument(body []byte) (*Document, error) {
 	return d, nil
 }
 
-// countUpTo estimates the number of ranks up to and including rank, by linear interpolation.
+// countUpTo estimates how many ranks are at most the given rank, by linear interpolation.
 func (h histogram) countUpTo(rank uint64) uint64 {
 	low := Point{}
 	for _, p := range h {

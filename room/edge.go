@@ -121,8 +121,8 @@ func (e *Edge) Report(now time.Time) Report {
 	return p
 }
 
-// Took applies the owner's answer a to the report p, given the times at which p was sent and a was received. Only one
-// report may be in flight at a time.
+// Took applies the owner's response to a sync. It takes the times at which the report was sent and the response was
+// received, followed by the report and the response. Only one report may be in flight at a time.
 func (e *Edge) Took(sent, received time.Time, p *Report, a *Answer) {
 	if e.synced && a.Fence < e.owner.Fence {
 		return // stale answer from a replaced owner
@@ -203,8 +203,8 @@ func (e *Edge) applyVoids(received time.Time, a *Answer) {
 	}
 }
 
-// measureClock updates the clock offset from a sync, unless the current estimate is more precise. The owner read the
-// time now at some point between sent and received.
+// measureClock updates the clock offset from a sync, unless the current estimate is more precise. The last parameter is
+// the owner's clock, which was read at some point during the round trip.
 func (e *Edge) measureClock(sent, received time.Time, now int64) {
 	from, to := e.localMillis(sent), e.localMillis(received)
 	bound := float64(to-from)/2 + 1 // plus 1 ms for rounding
@@ -214,8 +214,8 @@ func (e *Edge) measureClock(sent, received time.Time, now int64) {
 	e.offset, e.bound, e.measured = now-(from+to)/2, bound, to
 }
 
-// Alive returns nil if the pass with the given issue and expiry times is valid now. ErrUnsure means that only the owner
-// can decide, through Renew.
+// Alive returns nil if the pass with the given issue and expiry times is valid now. It returns ErrUnsure if the edge
+// cannot decide; the caller must then check the pass with the owner by calling Renew.
 func (e *Edge) Alive(now time.Time, tid Tid, issued, expires time.Time) error {
 	at := e.Time(now)
 	if !e.synced || e.voidsPending || e.Away(now) > edgeLease*time.Millisecond || e.Bound(now) > clockBound {
@@ -275,8 +275,8 @@ func (e *Edge) Edges() int { return e.owner.Edges }
 // Ends returns the scheduled end of the sale on the owner's clock, or the zero time if there is none or it is unknown.
 func (e *Edge) Ends() time.Time { return timeFromMillis(e.owner.Lobby.EndsAt) }
 
-// Urgent reports whether the edge should sync early. It should if a class has a single unreported place, which the
-// owner may be able to admit at once, or if there are unreported lobby joins.
+// Urgent reports whether the edge should sync early. That is the case if there are unreported lobby joins, or if a
+// priority class has exactly one unreported place, which the owner may be able to admit at once.
 func (e *Edge) Urgent() bool {
 	for class := range classes {
 		if n := e.issued[class].Total(); n > e.acked[class] && n-e.acked[class] <= 1 {

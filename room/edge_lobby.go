@@ -97,10 +97,11 @@ func (l *edgeLobby) ack(taken uint64, sealed bool) {
 	}
 }
 
-// LobbyMark returns the number of lobby joins at this edge so far, for use with InDraw.
+// LobbyMark returns the number of lobby joins at this edge so far. Pass it to InDraw to check whether the owner has
+// stored them.
 func (e *Edge) LobbyMark() uint64 { return e.lobby.taken + uint64(len(e.lobby.tids)) }
 
-// InDraw reports whether the owner has stored all joins up to the mark.
+// InDraw reports whether the owner has stored all lobby joins up to the given count, which comes from LobbyMark.
 func (e *Edge) InDraw(mark uint64) bool { return e.lobby.taken >= mark }
 
 // Draw returns the public state of the draw, or nil before the list is sealed.

@@ -13,8 +13,8 @@ type recentJoin struct {
 	gone    bool // the visitor left, and gets a new rank on rejoining
 }
 
-// Stamp assigns a rank for the current time and reports whether the place is already settled. A tid in this edge's
-// buffer of recent joins keeps its rank. In the lobby the rank is 0.
+// Stamp assigns a rank for the current time, and reports whether the place is already settled (counted in the queue). A
+// visitor in this edge's buffer of recent joins keeps the same rank. In the lobby the rank is 0.
 func (e *Edge) Stamp(now time.Time, tid Tid, class Class) (rank uint64, settled bool, err error) {
 	if !e.synced {
 		return 0, false, ErrAway
@@ -34,14 +34,16 @@ func (e *Edge) Stamp(now time.Time, tid Tid, class Class) (rank uint64, settled 
 	return rank, false, nil
 }
 
-// Settled reports whether this edge's buffer of recent joins has a settled, ranked place for tid.
+// Settled reports whether this edge has recently counted a ranked place for the visitor, according to its buffer of
+// recent joins.
 func (e *Edge) Settled(tid Tid) bool {
 	known, ok := e.joins.get(tid)
 	return ok && known.settled && !known.gone && known.rank != 0
 }
 
-// Settle counts a place that any edge has stamped, and returns its rank. Repeated calls count it once. If slow is set,
-// the place moves to the slow lane. A lobby place (rank 0) takes part in the draw once InDraw reports true.
+// Settle counts a place in the queue and returns its rank. The place may come from Stamp at any edge. Repeated calls
+// count it once. If the slow parameter is true, the place moves to the slow lane. A lobby place (rank 0) takes part in
+// the draw once InDraw reports true.
 func (e *Edge) Settle(now time.Time, tid Tid, rank uint64, slow bool) (uint64, error) {
 	if !e.synced {
 		return 0, ErrAway
@@ -66,8 +68,9 @@ func (e *Edge) Settle(now time.Time, tid Tid, rank uint64, slow bool) (uint64, e
 	return rank, nil
 }
 
-// countRank adds a rank to its Line, unless the frontier has already passed it. Incremental reports can only append, so
-// the owner counts a place that settles late at the end until the edge resends the whole Line.
+// countRank adds a rank to the histogram (Line) of its class, unless the frontier has already passed it. Incremental
+// reports can only append. The owner therefore counts a late place at the end of the queue, until the edge resends the
+// whole histogram.
 func (e *Edge) countRank(rank uint64) {
 	class := RankClass(rank)
 	if class == ClassPriority || rank <= e.owner.Frontier[groupOf(rank)] {
@@ -87,7 +90,7 @@ const (
 	resendEvery      = 5000 // ms between corrections, each of which carries up to bucketsMax buckets
 )
 
-// lineOrder tracks whether the owner's copy of a line has places out of order.
+// lineOrder tracks whether the owner's copy of this edge's rank histogram (Line) has places out of order.
 type lineOrder struct {
 	tail      uint64 // the highest rank in an incremental report
 	reordered uint64 // the line's total after the last place that settled late
@@ -99,7 +102,7 @@ func (o *lineOrder) resendDue(at int64) bool {
 	return o.reordered > o.resent && at >= o.resentAt+resendEvery
 }
 
-// Join stamps and settles a place in one step, and returns its rank.
+// Join assigns a rank and counts the place in the queue, combining Stamp and Settle. It returns the rank.
 func (e *Edge) Join(now time.Time, tid Tid, class Class) (rank uint64, err error) {
 	rank, settled, err := e.Stamp(now, tid, class)
 	if settled || err != nil {
@@ -119,8 +122,8 @@ func (e *Edge) Forget(tid Tid) {
 // quietCounter counts the calls of Quiet in the current second.
 type quietCounter struct{ second, places int64 }
 
-// Quiet reports whether a place may be settled on its first request. That is allowed while the queue is empty and this
-// second's arrivals are within the admission rate. Each call counts as an arrival.
+// Quiet reports whether a new place may skip the bot filter and count on its first request. That is allowed while the
+// queue is empty and this second's arrivals are within the admission rate. Each call counts as an arrival.
 func (e *Edge) Quiet(now time.Time) bool {
 	if e.doc == nil || e.doc.Waiting > 0 || e.Phase(now) != PhaseOpen {
 		return false

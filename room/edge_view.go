@@ -91,7 +91,8 @@ func (e *Edge) Look(now time.Time, rank uint64) View {
 	return v
 }
 
-// eligibleView returns the view of a called visitor. It has a position and a wait only behind a noticeable backlog.
+// eligibleView returns the view of a visitor whom the frontier has passed. It includes a position and a wait only if a
+// noticeable backlog of other claimants is ahead.
 func (e *Edge) eligibleView(rank uint64) View {
 	v := View{Standing: StandingEligible, NextPoll: pollEligible}
 	if d := e.doc; d != nil {
@@ -103,7 +104,8 @@ func (e *Edge) eligibleView(rank uint64) View {
 	return v
 }
 
-// backlogUpTo returns the number of backlog claimants in rank's group whose rank is at most rank.
+// backlogUpTo returns how many visitors in the backlog have at most the given rank, counting only those in the same
+// group (main queue or slow lane).
 func (d *Document) backlogUpTo(rank uint64) int64 {
 	n := int64(d.Backlog.countUpTo(rank))
 	if groupOf(rank) == GroupSlow {
@@ -144,7 +146,8 @@ func (e *Edge) Document() *Document { return e.doc }
 // Body returns the encoded form of the last document and its tag.
 func (e *Edge) Body() (body []byte, tag string) { return e.document, e.tag }
 
-// position estimates a rank's position in its group from the document and this edge's unacknowledged places.
+// position estimates a rank's position in the main queue or the slow lane, from the frontier document and this edge's
+// unacknowledged places.
 func (e *Edge) position(rank uint64) int64 {
 	d := e.doc
 	if d == nil || rank == 0 {
@@ -169,16 +172,16 @@ const (
 	pollFar      = 60 * time.Second
 )
 
-// PollStep is a row of the poll table: a visitor whose estimated wait is below Under polls at the interval Every. An
-// Under of 0 matches all longer waits.
+// PollStep is a row of the table of poll intervals. The Every field is the interval for visitors whose estimated wait
+// is shorter than the Under field. If Under is 0, the row matches all longer waits.
 type PollStep struct{ Under, Every time.Duration }
 
 var (
 	pollTable = []PollStep{
 		{time.Minute, pollSoon}, {5 * time.Minute, 10 * time.Second}, {15 * time.Minute, 30 * time.Second}, {0, pollFar},
 	}
-	// warmupPollTable applies while the queue's speed is uncertain, so that an overestimated wait does not make visitors
-	// miss their call.
+	// warmupPollTable holds the poll intervals that apply while the queue's speed is uncertain, so that an overestimated
+	// wait does not make visitors poll too late.
 	warmupPollTable = []PollStep{{3 * time.Minute, pollSoon}, {15 * time.Minute, 10 * time.Second}, {0, 30 * time.Second}}
 )
 

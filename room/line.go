@@ -6,11 +6,11 @@ import (
 	"sort"
 )
 
-// bucketsMax is the maximum number of buckets in a Line. With a million ranks, a bucket holds about 2,000.
+// bucketsMax is the maximum number of buckets in a Line. With a million ranks, a bucket holds about 2,000 of them.
 const bucketsMax = 1024
 
-// Line is a cumulative histogram of the ranks of one class. It is exact up to bucketsMax ranks. Beyond that, it assumes
-// that ranks are evenly distributed within a bucket.
+// Line is a cumulative histogram of the ranks of one priority class. It is exact up to bucketsMax ranks. Beyond that,
+// it assumes that ranks are evenly distributed within a bucket.
 type Line struct {
 	From    uint64   `json:"from,omitempty"`    // number of earlier ranks, counted elsewhere
 	Before  uint64   `json:"before,omitempty"`  // exclusive lower bound of the first bucket
@@ -18,7 +18,7 @@ type Line struct {
 	Buckets []Bucket `json:"buckets,omitempty"` // sorted by rank
 }
 
-// Bucket is a range of ranks that ends at Last, inclusive.
+// Bucket is one bucket of a Line histogram. The Last field is the inclusive upper bound of its ranks.
 type Bucket struct {
 	Last uint64 `json:"r"`
 	Sum  uint64 `json:"n"` // number of ranks up to Last, including Line.From
@@ -74,7 +74,7 @@ func (l *Line) extend(rank, sum uint64) {
 	l.push(rank-min(rank, 1), Bucket{rank, sum})
 }
 
-// push appends b, whose exclusive lower bound is before.
+// push appends a bucket. The first parameter is the bucket's exclusive lower bound.
 func (l *Line) push(before uint64, b Bucket) {
 	if len(l.Buckets) == 0 {
 		l.Before = before
@@ -86,7 +86,7 @@ func (l *Line) push(before uint64, b Bucket) {
 	l.Width = max(l.Width, l.size(len(l.Buckets)-1))
 }
 
-// append adds the buckets of more, which must continue l.
+// append adds the buckets of another Line, which must start where l ends.
 func (l *Line) append(more *Line) {
 	before := more.Before
 	for _, b := range more.Buckets {
@@ -95,7 +95,7 @@ func (l *Line) append(more *Line) {
 	}
 }
 
-// drop removes the first sum ranks. The remaining buckets keep their cumulative counts.
+// drop removes the given number of ranks from the front. The remaining buckets keep their cumulative counts.
 func (l *Line) drop(sum uint64) {
 	gone := 0
 	for gone < len(l.Buckets) && l.Buckets[gone].Sum <= sum {
@@ -140,7 +140,7 @@ func (l *Line) downsample(n int) {
 	l.Buckets = kept
 }
 
-// CountUpTo returns how many ranks are at most rank.
+// CountUpTo returns how many of the counted ranks are at most the given rank.
 func (l *Line) CountUpTo(rank uint64) uint64 {
 	i := l.find(rank)
 	low, count := l.Before, l.From
@@ -168,7 +168,7 @@ func (l *Line) clone() Line {
 	return c
 }
 
-// lines holds one Line per class.
+// lines holds one rank histogram per priority class.
 type lines [classes]Line
 
 func (s *lines) clone() (c lines) {

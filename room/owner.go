@@ -168,8 +168,8 @@ func (r *Room) Configure(set Settings) {
 	r.applySchedule()
 }
 
-// Restate records the current schedule, limits and filter again, for a transparency log that starts later than the
-// room.
+// Restate records the current schedule, limits and filter again, so that a transparency log that was started after the
+// room's creation also contains them.
 func (r *Room) Restate(reason string) {
 	if times := r.state.Times; times != (Times{}) {
 		r.record(Record{Kind: KindTimes, Times: &times, Reason: reason})
@@ -329,7 +329,7 @@ func (r *Room) Take(now time.Time) (b Batch, ok bool) {
 	return b, true
 }
 
-// Mark records changed queue counts immediately. Call it before shutting down.
+// Mark checkpoints the changed queue counts in the journal immediately. Call it before shutting down.
 func (r *Room) Mark(now time.Time) {
 	if at := r.advanceClock(now); r.unmarked {
 		r.mark(at)

@@ -30,7 +30,7 @@ func (b *backlog) add(at int64, tid Tid, rank uint64) {
 	}
 }
 
-// recount drops the claimants who entered or stopped claiming, and rebuilds the histogram.
+// recount drops the claimants who were admitted or have stopped claiming, and rebuilds the histogram.
 func (b *backlog) recount(at int64, inside map[Tid]Session) {
 	if at < b.counted+openEvery {
 		return
@@ -59,8 +59,8 @@ func (b *backlog) recount(at int64, inside map[Tid]Session) {
 	}
 }
 
-// callable returns how many of a group's waiting visitors may be called. It returns 0 while the group's backlog is
-// enough to use up the rate.
+// callable returns how many waiting visitors of a group (main queue or slow lane) the frontier may pass. It returns 0
+// while the group's backlog of claimants is enough to use up the admission rate.
 func (r *Room) callable(g Group, waiting uint64) uint64 {
 	if float64(r.pacer.backlog.size[g]) > backlogSeconds*max(1, r.rate()) {
 		if g == GroupMain {

@@ -22,9 +22,9 @@ type Decision struct {
 	Granted bool // if false, the visitor should retry later
 }
 
-// MovedError reports that a claim's place has a new rank, which the edge signs once the change is stored. A place moves
-// to the end of the queue if its turn is over and others are waiting. A lobby place that was reported too late for the
-// draw moves to the front of the later arrivals.
+// MovedError reports that a claim's place has a new rank, which the edge signs once the change is stored. A place is
+// requeued at the end if its time limit (turn) is over and others are waiting. A lobby place that was reported too late
+// for the draw moves to the front of the later arrivals.
 type MovedError struct {
 	Rank uint64
 	// Lapsed means that the old rank came from a direct admission and has lapsed.
@@ -38,9 +38,12 @@ func (e *MovedError) Error() string {
 // pendingMax is the maximum number of pending claims. Further visitors have to retry.
 const pendingMax = 20_000
 
-// Claim requests a pass. If waits is true, a later Tick returns the Decision. If ok is true, s is the visitor's
-// existing session, which the driver may return once all changes so far are stored. Otherwise the visitor cannot enter
-// yet, and Edge.Look gives the reason.
+// Claim requests a pass, with one of three outcomes:
+//
+//   - waits is true: the claim is pending, and a later Tick returns the Decision.
+//   - ok is true: s is the visitor's existing session. The driver may return it once all changes so far are
+//     stored.
+//   - Both are false: the visitor cannot enter yet, and Edge.Look gives the reason.
 func (r *Room) Claim(now time.Time, c Claim) (s Session, ok, waits bool, err error) {
 	at := r.advanceClock(now)
 	if !isDirect(c.Rank) {
@@ -119,8 +122,9 @@ func (r *Room) Tick(now time.Time) []Decision {
 	return out
 }
 
-// serveClaims grants passes to pending claims, as far as tokens and slots allow. If there are not enough for all
-// claims, it waits for a full tick, so that a lower rank on a slow connection still goes first.
+// serveClaims grants passes to pending claims, as far as the rate limit and the free slots allow. If there are not
+// enough passes for all claims, it grants them only on a full tick (every serveEvery ms), so that a lower rank on a
+// slow connection still goes first.
 func (r *Room) serveClaims(at int64, full bool) (out []Decision) {
 	n := min(int(r.tokens.tokens), r.state.Limits.MaxActive-len(r.state.Inside))
 	if n <= 0 || len(r.pending) == 0 || n < len(r.pending) && !full {

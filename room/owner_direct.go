@@ -15,7 +15,8 @@ import (
 // provisionalLife is the lifetime of a provisional pass, unless the room's passes are shorter.
 const provisionalLife = 30 * time.Second
 
-// EntryDelayMax is the longest that a direct admission waits for the rate. A longer backlog starts a queue.
+// EntryDelayMax is the longest that the rate limiter delays a direct admission. If the delay would be longer, the
+// visitor is queued.
 const EntryDelayMax = 2 * time.Second
 
 // concurrentEntries is how long after a direct admission the same client's other requests may still arrive, in ms.
@@ -28,8 +29,8 @@ type Entry struct {
 	Handed uint16 `json:"handed,omitempty"` // handover count of that place
 	// Presented means that the client sent a cookie of the room, so its pass need not be provisional.
 	Presented bool `json:"presented,omitempty"`
-	// ByOldPass means that the client is identified only by a pass that is no longer valid. That is not enough to share an
-	// ongoing session, except with the client's own concurrent requests.
+	// ByOldPass means that the client is identified only by a pass that is no longer valid. Such a client cannot join an
+	// ongoing session, unless one of its own concurrent requests has just started that session.
 	ByOldPass bool `json:"by_old_pass,omitempty"`
 	// Crowded means that the client's network has used its free places.
 	Crowded bool `json:"crowded,omitempty"`
@@ -101,8 +102,8 @@ func (r *Room) Admit(now time.Time, e Entry) (Entered, error) {
 	return Entered{Outcome: OutcomeAdmitted, Grant: grant, DelayMs: delay}, nil
 }
 
-// slotEnd returns when a slot is free if edges accept its pass until the given time. It rounds up to serveEvery,
-// because State.purge scans all sessions for each distinct end.
+// slotEnd returns the time at which a slot becomes free, given the time until which edges accept its pass. It rounds up
+// to serveEvery, because State.purge scans all sessions once for each distinct end time.
 func (r *Room) slotEnd(accepted int64) int64 {
 	return (accepted + r.set.Grace.Milliseconds() + serveEvery - 1) / serveEvery * serveEvery
 }
@@ -118,8 +119,8 @@ func (r *Room) earnedRank(e *Entry) uint64 {
 	return e.Rank
 }
 
-// entryDelay returns the milliseconds until the rate allows another pass. ok is false if that exceeds EntryDelayMax, or
-// if a pending claim needs the pass.
+// entryDelay returns the milliseconds until the rate limit allows another pass. The boolean is false if the delay
+// exceeds EntryDelayMax, or if a pending claim needs the pass.
 func (r *Room) entryDelay() (ms int64, ok bool) {
 	missing := float64(len(r.pending)+1) - r.tokens.tokens
 	if missing <= 0 {
@@ -129,8 +130,8 @@ func (r *Room) entryDelay() (ms int64, ok bool) {
 	return ms, len(r.pending) == 0 && ms <= EntryDelayMax.Milliseconds()
 }
 
-// hasFreeSlot reports whether the room is open and has a slot that no called visitor needs. A visitor whose last pass
-// still occupies a slot reuses that one.
+// hasFreeSlot reports whether the room is open and has a slot that is not needed by a visitor whom the frontier has
+// already passed. A visitor whose last pass still occupies a slot reuses that slot.
 func (r *Room) hasFreeSlot(at int64, e *Entry, hasSlot bool) bool {
 	taken, slots := len(r.state.Inside), r.state.Limits.MaxActive
 	if hasSlot {
@@ -143,8 +144,8 @@ func (r *Room) hasFreeSlot(at int64, e *Entry, hasSlot bool) bool {
 	return r.stockHeadroom(at)-r.pacer.outstanding() >= 1
 }
 
-// otherClaimants counts the other called visitors who keep claiming, up to limit. Their claims are not pending all the
-// time.
+// otherClaimants counts the visitors in the backlog other than the given one, stopping at the limit. These visitors
+// keep retrying, but do not always have a claim pending.
 func (r *Room) otherClaimants(self Tid, limit int) (n int) {
 	for tid := range r.pacer.backlog.claimants {
 		if n >= limit {
@@ -184,9 +185,9 @@ func (r *Room) takeProvisional(at int64) bool {
 
 func (r *Room) provisionalLife() int64 { return min(provisionalLife, r.set.PassLife).Milliseconds() }
 
-// isDirect reports whether a rank comes from a direct admission. Like all ranks that the owner assigns, it has edge ID
-// 0, but it alone has both a time and a sequence number: ranks from lastRank have no sequence number, and those from
-// lateRank no time.
+// isDirect reports whether a rank comes from a direct admission. All ranks that the owner assigns have edge ID 0. Among
+// those, only direct admissions have both a time and a sequence number: ranks from lastRank have no sequence number,
+// and ranks from lateRank have no time.
 func isDirect(rank uint64) bool {
 	return RankClass(rank) == ClassArrival && rankEdge(rank) == 0 && rankMs(rank) > 0 && rank&seqMax > 0
 }
@@ -205,7 +206,7 @@ func (r *Room) nextDirectRank(at int64) uint64 {
 }
 
 // coverDirect advances the frontier past the ranks of direct admissions. If an edge has since reported an earlier
-// place, it does nothing until that place is called.
+// place, it does nothing until the frontier has passed that place.
 func (r *Room) coverDirect() {
 	next := r.state.Frontier
 	if r.lastDirect <= next[GroupMain] ||
@@ -216,8 +217,8 @@ func (r *Room) coverDirect() {
 	r.record(Record{Kind: KindFrontier, Frontier: &next, Reason: r.auto.reason()})
 }
 
-// restoreDirect recovers from the sessions what the previous owner knew about direct admissions: the last rank, and the
-// part of the rate that delayed requests have used in advance.
+// restoreDirect rebuilds the state of direct admissions from the sessions after a change of owner: the last rank
+// issued, and the rate limiter tokens that delayed requests have used in advance.
 func (r *Room) restoreDirect() {
 	for _, s := range r.state.Inside {
 		if isDirect(s.Rank) {

@@ -43,8 +43,8 @@ func (f *Filter) validate() error {
 	return nil
 }
 
-// SetFilter updates the bot filter overrides. Fields omitted from change keep their value, or revert to the
-// configuration if reset is true.
+// SetFilter updates the bot filter overrides. Fields omitted from the given Filter keep their values or, if the reset
+// parameter is true, revert to the configuration.
 func (r *Room) SetFilter(now time.Time, change Filter, reset bool, reason string) error {
 	r.advanceClock(now)
 	if change == (Filter{}) && !reset {

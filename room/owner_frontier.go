@@ -7,7 +7,8 @@ import (
 	"time"
 )
 
-// Parameters for estimating the queue's speed and the show rate, which is the fraction of called visitors who claim.
+// Parameters for estimating the queue's speed and the show rate. A visitor is "called" when the frontier passes their
+// rank, and the show rate is the fraction of called visitors who claim a pass.
 const (
 	showWindow    = 30 // seconds of history
 	showDelay     = 3  // typical seconds from a call to its claim
@@ -20,7 +21,7 @@ const (
 	warmupSeconds = 40 // seconds until a visitor with a long wait has polled twice
 )
 
-// secondStats counts the places called in one second, and how many of them were claimed.
+// secondStats counts the places that the frontier passed ("called") in one second, and how many of them were claimed.
 type secondStats struct {
 	at       int64 // Unix seconds
 	outage   bool  // called visitors could not reach the room, so the show rate ignores this second
@@ -62,7 +63,8 @@ func (l *pacer) second(at int64) *secondStats {
 	return s
 }
 
-// between sums the calls and claims of the seconds whose age is in [newer, older].
+// between returns how many places were called, and how many of them were claimed, over a range of past seconds. The
+// first two parameters are the maximum and minimum age in seconds, both inclusive.
 func (l *pacer) between(older, newer int64, withOutages bool) (opened [groups]uint64, came float64) {
 	now := l.last / 1000
 	for i := range l.seconds {
@@ -101,9 +103,9 @@ func (l *pacer) recordClaim(tid Tid, rank uint64) {
 	}
 }
 
-// showRate estimates the fraction of called visitors who claim. The whole window serves as the prior for the latest
-// sample, because a run of abandoned places can start or end abruptly. More recent seconds give only a lower bound,
-// since their claims are still arriving.
+// showRate estimates the fraction of called visitors (those whom the frontier has passed) who claim a pass. It uses the
+// latest sample, with the whole window as the prior, because a stretch of abandoned places can start or end abruptly.
+// Seconds newer than that sample give only a lower bound, since their claims are still arriving.
 func (l *pacer) showRate() float64 {
 	if l.traffic.disrupted(l.last) {
 		return l.turnout.share()
@@ -121,14 +123,14 @@ func (l *pacer) showRate() float64 {
 	return min(1, max(showMin, latest, share(showDelay-1, 0, 0, showPrior)))
 }
 
-// outstanding returns the number of recently called visitors who have not claimed yet.
+// outstanding returns the number of visitors whom the frontier has recently passed and who have not claimed yet.
 func (l *pacer) outstanding() float64 {
 	opened, came := l.between(calledWindow, 0, true)
 	return float64(opened[GroupMain]+opened[GroupSlow]) - came
 }
 
-// speed returns the recent number of places called per second, or 0 if there were too few. It averages from the first
-// call in the window, because a new owner or a previously empty queue has little history.
+// speed returns how many places per second the frontier has recently passed, or 0 if there were too few. The average
+// starts at the first frontier move in the window, because a new owner or a previously empty queue has little history.
 func (l *pacer) speed(g Group) float64 {
 	opened, _ := l.between(speedWindow, 1, true)
 	if opened[g] < 10 {
@@ -158,7 +160,8 @@ func (l *pacer) warmingUp() bool {
 // known. Rate and slots still limit the passes, so overshooting only makes called visitors wait briefly.
 const lostGain = 2
 
-// compensateUnclaimed schedules extra calls if rate tokens went unused while visitors were waiting.
+// compensateUnclaimed lets the frontier pass additional places if rate limiter tokens went unused while visitors were
+// waiting.
 func (r *Room) compensateUnclaimed(lost float64) {
 	if lost > 0 && r.waiting(GroupMain)+r.waiting(GroupSlow) > 0 && len(r.pending) == 0 &&
 		!r.pacer.traffic.suspect(r.now) {
@@ -237,8 +240,8 @@ func (r *Room) advance(at int64, line, slow uint64, reason string) {
 	r.record(Record{Kind: KindFrontier, Frontier: &next, Reason: reason})
 }
 
-// OpenPlaces calls n more visitors from the main queue on an operator's request. Rate and slots still limit their
-// claims.
+// OpenPlaces advances the main queue's frontier by n places on an operator's request. The rate limit and the free slots
+// still limit the claims of those visitors.
 func (r *Room) OpenPlaces(now time.Time, n uint64, reason string) {
 	at := r.advanceClock(now)
 	r.pacer.last = max(r.pacer.last, at)
@@ -251,16 +254,17 @@ type tokenBucket struct {
 	last   int64
 }
 
-// bucketSpan is the burst size in seconds of the rate: one serveEvery plus slack for late ticks. Over ten seconds, it
-// exceeds the rate by less than 2%.
+// bucketSpan is the token bucket's burst size, in seconds of the rate: one serveEvery plus slack for late ticks. Over
+// ten seconds, the burst lets admissions exceed the rate by less than 2%.
 const bucketSpan = 0.18
 
-// stallMax is the longest stall of the owner, in seconds, whose tokens are still granted to pending claims.
+// stallMax limits catching up after the owner has stalled: pending claims get at most this many seconds' worth of
+// tokens.
 const stallMax = 1
 
-// fill adds the tokens accrued since the last call and returns the overflow. The capacity is bucketSpan seconds of the
-// rate, and at least one token plus one serveEvery of the rate. If awaited is true, claims are pending, and the
-// capacity grows by the tokens just accrued.
+// fill adds the tokens accrued since the last call, and returns those that overflow the bucket. The capacity is
+// bucketSpan seconds of the rate, and at least one token plus one serveEvery of the rate. The awaited parameter is true
+// if claims are pending; the capacity then grows by the tokens just accrued.
 func (b *tokenBucket) fill(at int64, rate float64, awaited bool) (lost float64) {
 	passed := float64(at-b.last) / 1000
 	full := b.tokens + rate*passed
@@ -273,11 +277,11 @@ func (b *tokenBucket) fill(at int64, rate float64, awaited bool) (lost float64) 
 	return full - b.tokens
 }
 
-// lineSet queries the Lines of all edges as one histogram. Each edge counts only its own places, so the sums are
-// correct even if reports are reordered or repeated.
+// lineSet combines the rank histograms (Lines) of all edges for queries. Each edge counts only its own places, so the
+// sums are correct even if reports are reordered or repeated.
 type lineSet []*lines
 
-// allLines returns the Lines of current edges, of former edges and of the draw.
+// allLines returns the rank histograms of current edges, of former edges and of the draw.
 func (r *Room) allLines() lineSet {
 	c := make(lineSet, 0, len(r.state.Edges)+2)
 	c = append(c, &r.state.Gone, &lines{ClassLobby: r.state.Draw.Lots})
@@ -294,8 +298,8 @@ func (r *Room) waiting(g Group) uint64 {
 	return total - min(total, c.countUpTo(g, r.state.Frontier[g]))
 }
 
-// countUnreported counts an authentic rank that a crashed edge issued but never reported. Otherwise its visitor would
-// not be called until another one joined. Live edges report all their ranks.
+// countUnreported counts an authentic rank that a crashed edge issued but never reported. Otherwise the frontier would
+// not reach that rank until another visitor joined. Live edges report all their ranks.
 func (r *Room) countUnreported(rank uint64) {
 	class := RankClass(rank)
 	if class >= classes || class == ClassLobby || rank <= r.allLines().last(class) {
@@ -309,7 +313,7 @@ func (r *Room) countUnreported(rank uint64) {
 	r.state.Gone[class].Add(rank)
 }
 
-// spans returns the first and last class of g.
+// spans returns the first and last priority class of the group.
 func (g Group) spans() (first, last Class) {
 	if g == GroupSlow {
 		return ClassSlow, ClassSlow
@@ -367,7 +371,7 @@ func (c lineSet) rankOf(g Group, n uint64) (rank uint64) {
 	return rank
 }
 
-// last returns the highest rank of a class.
+// last returns the highest rank in a priority class.
 func (c lineSet) last(class Class) (rank uint64) {
 	for _, l := range c {
 		rank = max(rank, l[class].Last())
@@ -375,7 +379,8 @@ func (c lineSet) last(class Class) (rank uint64) {
 	return rank
 }
 
-// classRank returns the rank of the n-th place in a class. n must be between 1 and the class's total.
+// classRank returns the rank of the n-th place in a priority class. n must be between 1 and the number of places in the
+// class.
 func (c lineSet) classRank(class Class, n uint64) uint64 {
 	low, high := uint64(class)<<classShift, c.last(class)
 	for low < high {
@@ -389,13 +394,15 @@ func (c lineSet) classRank(class Class, n uint64) uint64 {
 	return low
 }
 
-// Point is a point of the published histogram: Count places, over all classes, have a rank of at most Rank.
+// Point is a point of the published cumulative histogram. The Count field is the number of places, over all priority
+// classes, whose rank is at most the Rank field.
 type Point struct {
 	Rank  uint64
 	Count uint64
 }
 
-// points returns a histogram of at most limit points, including the first and last of each class.
+// points returns a cumulative histogram of at most limit points, including the first and last point of each priority
+// class.
 func (c lineSet) points(limit int) []Point {
 	var out []Point
 	var before uint64
@@ -426,7 +433,8 @@ func (c lineSet) points(limit int) []Point {
 	return out
 }
 
-// ends returns the sorted bucket boundaries of a class over all edges, and the exclusive lower bound of its ranks.
+// ends returns the sorted bucket boundaries of a priority class over all edges, and the exclusive lower bound of the
+// class's ranks.
 func (c lineSet) ends(class Class) (ends []uint64, first uint64) {
 	first = ^uint64(0)
 	for _, l := range c {

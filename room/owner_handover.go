@@ -68,8 +68,9 @@ type Offer struct {
 	Taker Digest `json:"taker,omitzero"` // the recipient; zero until the code is used
 }
 
-// Offer makes p available for handover with code, replacing any earlier offer, and returns the offer's remaining TTL. A
-// retry with the same code does not extend it. If peek is true, Offer only queries an existing offer.
+// Offer makes a place available for handover under the given code, replacing any earlier offer, and returns the offer's
+// remaining TTL. A retry with the same code does not extend the TTL. If the peek parameter is true, Offer only queries
+// an existing offer.
 func (r *Room) Offer(now time.Time, p Place, code Digest, peek bool) (left time.Duration, err error) {
 	at := r.advanceClock(now)
 	if err := r.checkBearer(p.Tid, p.Handed); err != nil {
@@ -97,8 +98,8 @@ func (r *Room) Offer(now time.Time, p Place, code Digest, peek bool) (left time.
 	return OfferLife, nil
 }
 
-// Handover transfers the place offered under code to the recipient, whose digest taker identifies retries. From then on
-// the owner rejects the previous bearer's claims, including pending ones.
+// Handover transfers the place offered under the given code to another device. The taker digest identifies that device,
+// so that retries are idempotent. From then on the owner rejects the previous device's claims, including pending ones.
 func (r *Room) Handover(now time.Time, code, taker Digest) (p Place, err error) {
 	at := r.advanceClock(now)
 	r.wrongCodeTokens = min(triesMax, r.wrongCodeTokens+float64(at-r.wrongCodeAt)*triesPerS/1000)
@@ -136,7 +137,7 @@ func (r *Room) rejectPending(tid Tid) {
 }
 
 // checkBearer returns ErrHandedOver if a token's handover count is stale. A count above the stored one means that the
-// state was rolled back after a handover, so checkBearer adopts it.
+// state was rolled back after a handover, so checkBearer stores the token's count.
 func (r *Room) checkBearer(tid Tid, handed uint16) error {
 	switch known := r.state.Handed[tid]; {
 	case handed < known:
@@ -171,8 +172,8 @@ func (s *State) findOffer(code Digest) (Offer, bool) {
 	return Offer{}, false
 }
 
-// applyHandover applies a KindOffer or KindHandover record. It does not check expiry, because a replay purges at
-// different times.
+// applyHandover applies a KindOffer or KindHandover record. It does not check expiry, because a journal replay purges
+// expired offers at other times than the original run did.
 func (s *State) applyHandover(r *Record) error {
 	if r.Kind == KindHandover {
 		if r.Tid == nil || r.Count == 0 || r.Count > math.MaxUint16 {

@@ -97,7 +97,8 @@ func (r *Room) stayLimit(at int64, s *Session) int64 {
 // Leave ends a valid pass. Its slot is freed one grace period after every edge has acknowledged that.
 func (r *Room) Leave(now time.Time, tid Tid) error { return r.leave(now, tid, false) }
 
-// GiveUp is like Leave, but also forfeits the rest of the place's turn while others are waiting.
+// GiveUp is like Leave. While others are waiting, it also forfeits the rest of the time for which the visitor may stay
+// admitted (the turn).
 func (r *Room) GiveUp(now time.Time, tid Tid) error { return r.leave(now, tid, true) }
 
 func (r *Room) leave(now time.Time, tid Tid, gaveUp bool) error {
@@ -133,7 +134,8 @@ type numbered struct {
 
 func newVoids() voids { return voids{byTid: map[Tid]Void{}} }
 
-// add appends a void and returns its number. Passes revoked by the visitor's previous void stay revoked.
+// add appends a revocation (Void) and returns its sequence number. Passes covered by the visitor's previous revocation
+// stay revoked.
 func (v *voids) add(next Void) uint64 {
 	if old, ok := v.byTid[next.Tid]; ok {
 		next.Hard = max(next.Hard, old.Hard)
@@ -150,7 +152,8 @@ func (v *voids) add(next Void) uint64 {
 	return next.N
 }
 
-// after returns up to voidsPerAnswer current voids numbered above n, and reports whether more remain.
+// after returns up to voidsPerAnswer current revocations with sequence numbers above n, and reports whether more
+// remain.
 func (v *voids) after(n uint64, at int64) (out []Void, more bool) {
 	v.purge(at)
 	for i := sort.Search(len(v.order), func(i int) bool { return v.order[i].n > n }); i < len(v.order); i++ {
@@ -164,7 +167,7 @@ func (v *voids) after(n uint64, at int64) (out []Void, more bool) {
 	return out, false
 }
 
-// purge drops the oldest voids that are stale or have expired.
+// purge drops the oldest revocations that are superseded or have expired.
 func (v *voids) purge(at int64) {
 	gone := 0
 	for ; gone < len(v.order); gone++ {
@@ -183,7 +186,7 @@ func (v *voids) purge(at int64) {
 	}
 }
 
-// pendingRelease is a slot that can be freed once every edge has acknowledged the void of its pass.
+// pendingRelease is a slot that can be freed once every edge has acknowledged the revocation of its pass.
 type pendingRelease struct {
 	void uint64
 	tid  Tid
@@ -199,8 +202,8 @@ func (r *Room) voidOnLeave(at int64, tid Tid, s Session) {
 	r.leaving = append(r.leaving, pendingRelease{r.voids.add(void), tid, from})
 }
 
-// releaseSlots starts the grace period of slots whose voids every live edge has acknowledged. If an edge does not
-// respond, the slot is freed by the pass's normal expiry.
+// releaseSlots starts the grace period of each slot whose pass revocation every live edge has acknowledged. If an edge
+// does not respond, the slot is freed by the pass's normal expiry.
 func (r *Room) releaseSlots(at int64) {
 	if len(r.leaving) == 0 {
 		return
@@ -222,9 +225,9 @@ func (r *Room) releaseSlots(at int64) {
 	}
 }
 
-// restoreVoids rebuilds the revocation list from the stored sessions after a change of owner. Voids of departed
-// visitors whose sessions are gone cannot be rebuilt, so an edge that lacks them must not trust passes issued before
-// r.since.
+// restoreVoids rebuilds the revocation list from the stored sessions after a change of owner. It cannot rebuild the
+// entries of departed visitors whose sessions are gone, so an edge that lacks those entries must not trust passes
+// issued before r.since.
 func (r *Room) restoreVoids() {
 	r.since = r.now + 1
 	for tid, s := range r.state.Inside {

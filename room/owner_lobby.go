@@ -65,8 +65,8 @@ func (r *Room) Drawn() *Drawn {
 	return r.publishedDraw.Drawn
 }
 
-// Commit sets the draw's secret, unless the edition already has one. The driver generates a random secret for each
-// edition.
+// Commit sets the draw's secret and its commitment (the secret's hash), unless the edition already has them. The driver
+// generates a random secret for each edition.
 func (r *Room) Commit(secret draw.Secret) {
 	if !r.Committed() {
 		c := secret.Commitment()
@@ -74,7 +74,7 @@ func (r *Room) Commit(secret draw.Secret) {
 	}
 }
 
-// Committed reports whether the current edition has a secret.
+// Committed reports whether the current edition's draw has a secret and a commitment to it.
 func (r *Room) Committed() bool { return r.state.Draw.Commitment != nil }
 
 // lobbyReport adds the new tids in an edge's report to the next batch.
@@ -142,7 +142,8 @@ func (r *Room) Seal(s Seal) error {
 	return nil
 }
 
-// WantsDraw returns the seal if it is stored and the draw has not been made yet.
+// WantsDraw reports whether the draw is due: the lobby's list is sealed, the seal is stored, and the draw has not been
+// made yet. If so, it returns the seal.
 func (r *Room) WantsDraw() (s Seal, ok bool) {
 	if r.state.Draw.Sealed == nil || r.state.Draw.Drawn != nil || r.Dirty() {
 		return s, false
@@ -169,7 +170,8 @@ const LotsMax = bucketsMax
 // Lottery returns the state of the draw. The caller must not reveal its secret before the draw is made.
 func (r *Room) Lottery() Lottery { return r.state.Draw }
 
-// lateRank assigns a rank at the front of the later arrivals to a lobby place that missed the seal.
+// lateRank assigns a rank to a lobby place that was reported after the list was sealed. The rank is at the front of the
+// visitors who arrived after the lobby closed.
 func (r *Room) lateRank(tid Tid) uint64 {
 	if rank, told := r.pacer.late.get(tid); told {
 		return rank // the visitor is still using the lobby token

@@ -41,10 +41,12 @@ func (t *traffic) silentFor(at, ms int64) bool {
 // disrupted reports whether an outage, or the recovery from one, is in progress.
 func (t *traffic) disrupted(at int64) bool { return t.silent(at) || at < t.recovered }
 
-// suspect is like disrupted, but is also true during a silence that is too short to count as an outage yet.
+// suspect reports whether an outage may be in progress. Unlike traffic.disrupted, it is also true during a silence that
+// is too short to count as an outage yet.
 func (t *traffic) suspect(at int64) bool { return t.silentFor(at, outageSilence/4) || at < t.recovered }
 
-// watchTraffic excludes from the show rate the calls that were made just before an outage was detected.
+// watchTraffic detects outages, and excludes the places that the frontier passed just before one from the show rate
+// (the fraction of visitors who claim).
 func (l *pacer) watchTraffic(at int64) {
 	if !l.traffic.silent(at) {
 		return

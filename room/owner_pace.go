@@ -94,13 +94,14 @@ type Supply struct {
 // passes to expire would leave tickets unsold.
 const demandPerTicket = 3
 
-// Supply sets the ticket availability, or nil if it is unknown. The owner limits admissions to the available and soon
-// returning tickets. That keeps the queue from draining into a sold-out sale, and avoids a surge when holds expire.
+// Supply sets the ticket availability; nil means unknown. The owner limits admissions according to the tickets that are
+// available or in holds that expire soon. That keeps the queue from draining into a sold-out sale, and avoids a surge
+// when holds expire.
 func (r *Room) Supply(s *Supply) { r.supply = s }
 
-// stockHeadroom returns how many more visitors the available tickets justify admitting, or MaxActive if availability is
-// unknown. It ignores visitors admitted more than one PassLife ago, and those who left available tickets untaken for
-// unsoldTimeout, because many shops never release a buyer's pass.
+// stockHeadroom returns how many more visitors can be admitted for the available tickets, or MaxActive if availability
+// is unknown. Many shops never release a buyer's pass, so two kinds of admitted visitors are not counted: those
+// admitted more than one PassLife ago, and those who have not taken an available ticket within unsoldTimeout.
 func (r *Room) stockHeadroom(at int64) float64 {
 	if r.supply == nil {
 		return float64(r.state.Limits.MaxActive)
@@ -162,7 +163,8 @@ func (s *sales) observe(at int64, supply *Supply, granted uint64) {
 	s.known, s.left, s.granted = true, supply.Left, granted
 }
 
-// ticketsPerPlace returns the average number of tickets taken per called place, or 0 if that is at most one.
+// ticketsPerPlace returns the average number of tickets taken per place that the frontier has passed, or 0 if that is
+// at most one.
 func (r *Room) ticketsPerPlace() float64 {
 	s := &r.pacer.sales
 	n := min((s.tickets+salesPrior)/(s.passes+salesPrior), ticketsPerPass) * r.pacer.turnout.share()

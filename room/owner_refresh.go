@@ -57,8 +57,8 @@ func (r *Room) Refresh(now time.Time, f Refresh) (Grant, error) {
 	return r.reissue(at, f.Tid, s, confirm, f.Purpose == PurposeActivity || f.Purpose == PurposeStream), nil
 }
 
-// reissue confirms or extends a valid session, and returns it as issued now. The stored issue time stays, so no owner
-// derives a void from it.
+// reissue confirms or extends a valid session, and returns it with the current time as its issue time. The stored issue
+// time does not change, so that no owner treats the session's earlier passes as revoked.
 func (r *Room) reissue(at int64, tid Tid, s Session, confirm, extend bool) Grant {
 	confirmed := confirm && s.Provisional
 	life := r.set.PassLife.Milliseconds()
@@ -84,8 +84,8 @@ type Released struct {
 	ReloadUntil int64 `json:"reload_until"`
 }
 
-// Release is GiveUp with a delay: the pass cannot be renewed any more, and is void after ReleaseLinger. A retry within
-// that time has the same result. Respond once the change is stored.
+// Release is like GiveUp, but delayed: the pass cannot be renewed any more, and is revoked after ReleaseLinger. A retry
+// within that time has the same result. Respond once the change is stored.
 func (r *Room) Release(now time.Time, tid Tid) (Released, error) {
 	at := r.advanceClock(now)
 	s, ok := r.state.Inside[tid]

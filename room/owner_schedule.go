@@ -39,7 +39,7 @@ func (s *schedule) nth(n int64) int64 {
 	return time.UnixMilli(s.first).In(s.zone).AddDate(0, 0, int(n*s.every/dayMs)).UnixMilli()
 }
 
-// number returns the index of the occurrence that contains at. An occurrence starts when its lobby opens.
+// number returns the index of the occurrence that contains the given time. An occurrence starts when its lobby opens.
 func (s *schedule) number(at int64) int64 {
 	at += s.lobby
 	n := max(0, (at-s.first)/s.every)
@@ -52,7 +52,8 @@ func (s *schedule) number(at int64) int64 {
 	return n
 }
 
-// opening returns the opening time of the occurrence that contains at, or of the first occurrence if at is earlier.
+// opening returns the opening time of the occurrence that contains the given time. For a time before all occurrences,
+// it returns the first opening.
 func (s *schedule) opening(at int64) int64 {
 	if s.every == 0 {
 		return s.first

@@ -98,8 +98,8 @@ func (r *Room) registerEdge(at int64, p *Report) (*EdgeState, error) {
 	return r.state.Edges[p.Edge], nil
 }
 
-// checkpointCounts records unsaved counts before an incarnation is retired. Later marks cover only current
-// incarnations, so the next owner would otherwise lose them.
+// checkpointCounts records unsaved queue counts before an edge's process (incarnation) is retired. Later checkpoints
+// cover only current incarnations, so the next owner would otherwise lose these counts.
 func (r *Room) checkpointCounts() {
 	if r.unmarked {
 		r.mark(r.now)
@@ -125,7 +125,8 @@ func (r *Room) freeID(at int64) (uint8, error) {
 	return 0, ErrEdgesFull
 }
 
-// mergeLines applies the counts in a report. It returns false if the edge has to resend its complete Lines.
+// mergeLines applies the queue counts in a report. It returns false if the edge has to resend its complete rank
+// histograms (Report.Lines).
 func (r *Room) mergeLines(e *EdgeState, p *Report, same bool) bool {
 	known := same && e.whole // the owner's counts match those it acknowledged to the edge
 	ok := true
@@ -148,6 +149,6 @@ func (r *Room) mergeLines(e *EdgeState, p *Report, same bool) bool {
 	return ok
 }
 
-// bucketsPerEdge returns the bucket limit for one edge's Line. It shrinks as edges are added, which keeps sums over all
-// edges fast without losing overall resolution.
+// bucketsPerEdge returns the bucket limit for one edge's rank histogram. The limit shrinks as edges are added, which
+// keeps sums over all edges fast without losing overall resolution.
 func (r *Room) bucketsPerEdge() int { return max(64, 2*bucketsMax/max(1, len(r.state.Edges))) }

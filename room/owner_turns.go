@@ -17,18 +17,19 @@ import (
 //     one, so a second tab or an app that keeps its first token neither gains nor loses.
 //   - The owner decides from its in-memory state, and records only the outcome.
 
-// MoreTime is the one-time extension of a turn that a visitor can request.
+// MoreTime is the extension that a visitor can request, once, of the time limit for staying admitted (the turn).
 const MoreTime = 15 * time.Minute
 
-// defaultTurn is the length of a turn if StayMax is not set and PassLife is shorter.
+// defaultTurn is how long a visitor may stay admitted while others wait, if StayMax is not set. If PassLife is longer,
+// it applies instead.
 const defaultTurn = 30 * time.Minute
 
-// blockedFor is how many milliseconds the queue counts as blocked after noteBlocked. It covers the time that the
-// visitor called for the last slot needs to claim it.
+// blockedFor is how many milliseconds the queue counts as blocked after noteBlocked. It covers the time that the next
+// visitor in the queue needs to claim the last free slot.
 const blockedFor = calledWindow * 1000
 
-// turnsMax is the maximum number of places whose turns are tracked. Beyond it the oldest is evicted, and gets a full
-// turn again.
+// turnsMax is the maximum number of places whose admitted time (turn) is tracked. Beyond that, the oldest place is
+// evicted, and its time limit starts over.
 const turnsMax = 1 << 17
 
 // turn tracks the admitted time that a place has used at its current rank.
@@ -115,7 +116,8 @@ func (t *turns) UnmarshalText(text []byte) error {
 	return nil
 }
 
-// recordTurn charges a session to its place's turn, up to the end of its current pass.
+// recordTurn adds a session's duration, up to the end of its current pass, to the admitted time that its place has
+// used.
 func (s *State) recordTurn(tid Tid, in *Session) {
 	if _, known := s.Turns.byTid[tid]; !known && in.Provisional {
 		return // clients without cookies would evict all other places
@@ -127,7 +129,8 @@ func (s *State) recordTurn(tid Tid, in *Session) {
 	s.Turns.set(tid, turn{spent: in.Before + end - in.Admitted, end: end, rank: in.Rank, more: in.More, gone: in.GaveUp})
 }
 
-// moveToEnd applies a record that moves a place to the end of its group for a new turn.
+// moveToEnd applies a record that requeues a place at the end of the main queue or the slow lane, and resets its
+// admitted time.
 func (s *State) moveToEnd(r *Record) error {
 	class := RankClass(r.Rank)
 	if class != ClassArrival && class != ClassSlow {
@@ -139,7 +142,7 @@ func (s *State) moveToEnd(r *Record) error {
 	return nil
 }
 
-// turnLength returns the length of a turn in milliseconds, or 0 if it is unlimited.
+// turnLength returns how many milliseconds a visitor may stay admitted while others wait, or 0 if there is no limit.
 func (r *Room) turnLength() int64 {
 	switch {
 	case r.set.StayNever:
@@ -161,8 +164,8 @@ func (r *Room) noteBlocked(at int64) {
 // blocked reports whether visitors are waiting for a slot or for stock.
 func (r *Room) blocked(at int64) bool { return r.blockedAt != 0 && at < r.blockedAt+blockedFor }
 
-// turnEnds returns the end of a session's turn, or 0 if no visitor is waiting for the slot. A turn lasts at least one
-// PassLife from the time the queue became blocked.
+// turnEnds returns when a session reaches its time limit (turn), or 0 if no visitor is waiting for the slot. That is at
+// least one PassLife after visitors began to wait for slots or stock.
 func (r *Room) turnEnds(at int64, s *Session) int64 {
 	length := r.turnLength()
 	if length == 0 || !r.blocked(at) {
@@ -183,7 +186,8 @@ func (r *Room) withTurnEnd(at int64, s Session) Session {
 	return s
 }
 
-// newSession returns the session for a claim. It continues the place's turn if the rank is unchanged.
+// newSession returns the session for a claim. If the rank is unchanged, the admitted time that the place has already
+// used carries over.
 func (s *State) newSession(at int64, c *Claim) Session {
 	in := Session{Rank: c.Rank, Admitted: at, Issued: at}
 	if last := s.Turns.byTid[c.Tid]; last.rank == c.Rank {
@@ -192,9 +196,9 @@ func (s *State) newSession(at int64, c *Claim) Session {
 	return in
 }
 
-// turnRank returns the effective rank of a claim, first moving the place to the end if its turn is over. moved reports
-// that the rank differs from the token's and is behind the frontier. lapsed reports that the cause is an expired direct
-// admission.
+// turnRank returns the effective rank of a claim, first requeueing the place if its time limit (turn) is over. The
+// moved result is true if the rank differs from the token's and is behind the frontier. The lapsed result is true if
+// the cause is an expired direct admission.
 func (r *Room) turnRank(at int64, c *Claim) (rank uint64, moved, lapsed bool) {
 	last, known := r.state.Turns.byTid[c.Tid]
 	if !known || RankClass(c.Rank) >= ClassArrival && r.state.Base+rankMs(c.Rank) >= last.end {
@@ -223,8 +227,8 @@ func (r *Room) givenUp(last turn) bool {
 		(len(r.pending) > 0 || r.waiting(groupOf(last.rank)) > 0)
 }
 
-// mustYield reports whether a place whose turn is over must requeue. With StayMax, that also applies when only the rate
-// limits admissions, since the old rank would take passes from waiting visitors.
+// mustYield reports whether a place that has reached its time limit (turn) must be requeued. With StayMax, it must even
+// if only the rate limits admissions, since its old rank would take passes from waiting visitors.
 func (r *Room) mustYield(at int64, g Group) bool {
 	return r.blocked(at) || r.set.StayMax > 0 && r.waiting(g) > 0
 }

@@ -5,8 +5,8 @@ import (
 	"slices"
 )
 
-// waitCurve is a list of [position, seconds], ascending and linear in between, from an implied [0, 0]. The wait of a
-// position beyond the last point is not known.
+// waitCurve is a piecewise linear function from queue position to wait, as an ascending list of [position, seconds]
+// points that implicitly starts at [0, 0]. The wait of a position beyond the last point is unknown.
 type waitCurve [][2]float64
 
 // seconds returns the wait of a position; 0 if it is not known.
@@ -31,8 +31,8 @@ type capacity struct {
 // passesMax is the end point of an otherwise unbounded curve.
 const passesMax = 1e9
 
-// curve returns the wait curve of a group. Every backlog visitor takes a pass, and so does the fraction show of the
-// others.
+// curve returns the wait curve of the main queue or the slow lane. It assumes that every visitor in the backlog takes a
+// pass. The show parameter is the fraction of the other visitors who do.
 func (c capacity) curve(backlog, show float64) waitCurve {
 	last := c.free
 	corners := []float64{backlog}
@@ -59,7 +59,7 @@ func (c capacity) curve(backlog, show float64) waitCurve {
 	return curve
 }
 
-// waitCurves estimates the waits of both groups.
+// waitCurves estimates the waits of the main queue and the slow lane.
 func (r *Room) waitCurves(at int64) []waitCurve {
 	l, slots := &r.pacer, float64(r.state.Limits.MaxActive)
 	show := l.turnout.share()
@@ -90,14 +90,16 @@ const (
 	turnoutSeconds = 10  // seconds of the rate that it covers at least
 )
 
-// turnout is the long-run show rate. It is steadier than pacer.showRate, and persists while no visitors are called.
+// turnout is the long-run show rate: the fraction of visitors who claim a pass once the frontier has passed them. It is
+// steadier than pacer.showRate, and persists while the frontier stands still.
 type turnout struct{ called, came float64 }
 
 func (t *turnout) share() float64 {
 	return min(1, max(showMin, (t.came+turnoutPrior)/(t.called+turnoutPrior)))
 }
 
-// updateTurnout adds the seconds whose visitors have had time to claim, and scales older observations down.
+// updateTurnout updates the long-run show rate. It adds each past second whose called visitors have had time to claim,
+// and reduces the weight of older observations.
 func (l *pacer) updateTurnout(at int64, rate float64) {
 	t := &l.turnout
 	for i := range l.seconds {

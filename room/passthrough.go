@@ -25,8 +25,8 @@ func validateSwitches(switches []LocalSwitch) error {
 	return nil
 }
 
-// recordSwitches records each of a report's switches once. It uses KindMark, which earlier versions replay without
-// effect.
+// recordSwitches records the local passthrough changes in an edge's report, skipping duplicates. It uses KindMark
+// records, which earlier versions replay without effect.
 func (r *Room) recordSwitches(e *EdgeState, p *Report) {
 	for _, s := range p.Switches {
 		if s.At > r.state.Switched[p.Edge] {

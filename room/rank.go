@@ -23,7 +23,7 @@ func (t *Tid) UnmarshalText(text []byte) error {
 	return err
 }
 
-// Class is the top 3 bits of a rank. It records how the visitor joined.
+// Class is a priority class, stored in the top 3 bits of a rank. It records how the visitor joined.
 type Class uint8
 
 // The classes, in order of admission. The slow lane has its own frontier.
@@ -46,7 +46,7 @@ const (
 // slowFloor is the initial frontier of the slow lane. All ranks up to it belong to the main queue.
 const slowFloor = uint64(ClassSlow)<<classShift - 1
 
-// RankClass returns the class of a rank.
+// RankClass returns the priority class of a rank.
 func RankClass(rank uint64) Class { return Class(rank >> classShift) }
 
 // rankMs returns the time at which a rank was issued, in milliseconds since State.Base.
@@ -92,8 +92,8 @@ func (a *rankClock) next(class Class, sinceBase int64, edge uint8) uint64 {
 	return uint64(class)<<classShift | ms<<(edgeBits+seqBits) | uint64(edge)<<seqBits | uint64(a.Seq)
 }
 
-// advancePast makes future ranks follow a rank seen elsewhere, such as a stored frontier whose last joins were lost. It
-// ignores priority and lobby ranks, which contain no time.
+// advancePast makes all future ranks higher than the given rank, such as a stored frontier whose last joins were lost.
+// It ignores priority and lobby ranks, which contain no time.
 func (a *rankClock) advancePast(rank uint64) {
 	if class := RankClass(rank); class != ClassArrival && class != ClassSlow || rank == slowFloor {
 		return

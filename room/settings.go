@@ -23,10 +23,11 @@ type Settings struct {
 	MaxActive int `json:"max_active,omitempty"`
 	// PassLife is the TTL of a pass and of each renewal. A shorter one frees abandoned slots sooner. Default 10 min.
 	PassLife time.Duration `json:"-"`
-	// StayMax limits how long a visitor can stay by renewing, and sets the length of a turn over all passes of a place. If
-	// it is 0, a turn lasts 30 minutes or PassLife, whichever is longer, and ends only while others wait.
+	// StayMax limits how long a visitor can stay admitted by renewing. It also sets the length of a turn: the total time
+	// of all passes of a place before the place is requeued. If it is 0, a turn lasts 30 minutes or PassLife, whichever is
+	// longer, and ends only while others wait.
 	StayMax time.Duration `json:"-"`
-	// StayNever makes turns unlimited.
+	// StayNever removes the limit on how long a visitor can stay admitted.
 	StayNever bool `json:"stay_never,omitempty"`
 	// Grace is how long a slot stays occupied after its pass ends, to cover requests in flight. Default 5 s.
 	Grace time.Duration `json:"-"`
@@ -44,11 +45,11 @@ type Settings struct {
 	Beacon string `json:"beacon,omitempty"`
 	// EndsAt is the time at which admissions stop. If it is zero, no end is scheduled.
 	EndsAt time.Time `json:"ends,omitzero"`
-	// Every repeats OpensAt, Lobby and EndsAt at this interval, and requires all three. Each occurrence is a new edition,
-	// which starts when its lobby opens and invalidates earlier places and passes. Default 0: no repetition.
+	// Every is the interval at which the sale repeats. It requires OpensAt, Lobby and EndsAt. Each occurrence is a new
+	// edition, which starts when its lobby opens and invalidates earlier places and passes. Default 0: no repetition.
 	Every time.Duration `json:"-"`
-	// Zone is an IANA time zone in which every opening has the same wall-clock time, across daylight saving changes. Every
-	// must then be whole days. Without a zone, the interval is exact.
+	// Zone is an IANA time zone in which all openings have the same wall-clock time, across daylight saving changes. The
+	// Every field must then be a whole number of days. Without a zone, the interval is exact.
 	Zone string `json:"zone,omitempty"`
 	// Latency is the target for the site's p99 response time. With Auto, the rate decreases while it is exceeded. Default
 	// 0: latency is ignored.

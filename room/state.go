@@ -401,7 +401,7 @@ func (s *State) endEdge(name string) {
 	e.Lines = lines{}
 }
 
-// merge returns a Line that counts the ranks of both a and b.
+// merge returns a histogram that counts the ranks of both arguments.
 func merge(a, b *Line) Line {
 	if a.Total() == 0 || b.Total() == 0 {
 		if a.Total() == 0 {

@@ -74,7 +74,7 @@ type Void struct {
 	Until  int64  `json:"until"` // all affected passes have expired by this time
 }
 
-// covers reports whether, at time at, v revokes a pass with the given issue time.
+// covers reports whether v revokes a pass, given the current time and the pass's issue time.
 func (v *Void) covers(at, issued int64) bool {
 	return issued < v.Hard || issued < v.Before && at >= v.From
 }
@@ -99,7 +99,7 @@ const (
 	edgeIDTTL = 60 * 60 * 1000
 	// p99Max is the largest valid Report.P99Ms.
 	p99Max = 60 * 60 * 1000
-	// voidsPerAnswer is the maximum number of voids in one Answer.
+	// voidsPerAnswer is the maximum number of pass revocations in one Answer.
 	voidsPerAnswer = 5000
 )
 

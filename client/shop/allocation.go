@@ -47,7 +47,8 @@ func changeStock[T any](ctx context.Context, c *Client, method, path string, bod
 	return into, err
 }
 
-// Allocations returns an event's allocations, public first. If seats is true, it includes their seats.
+// Allocations returns an event's allocations, the public one first. If the seats parameter is true, each lists its
+// seats.
 func (c *Client) Allocations(ctx context.Context, event string, seats bool) ([]Allocation, error) {
 	path := EventPath(event) + "/allocations"
 	if seats {

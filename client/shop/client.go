@@ -31,8 +31,9 @@ type Options struct {
 	Code string
 	// Transport sends the requests, and may be shared between clients. Default: http.DefaultTransport.
 	Transport http.RoundTripper
-	// Claims is a semaphore that limits the concurrent claims of clients that share a connection pool. A claim blocks at
-	// the edge until a slot is free, and could otherwise starve the buyers who would free one. Default: no limit.
+	// Claims is a semaphore that limits the concurrent pass claims of clients that share a connection pool. A claim blocks
+	// at the edge until a slot is free. Without a limit, claims could use up the connections that admitted buyers need to
+	// finish and free their slots. Default: no limit.
 	Claims chan struct{}
 	// Timeout limits each attempt of a call. Default: 30s.
 	Timeout time.Duration
@@ -42,7 +43,8 @@ type Options struct {
 	// Seen is called with the result of each attempt, before Retry. If clients share it, it must be safe for concurrent
 	// use.
 	Seen func(Answer)
-	// Solves makes Enter solve proofs of work, as the waiting page does. Otherwise Enter waits out the delay.
+	// Solves makes Enter solve proofs of work, as the waiting page does. Otherwise Enter waits for the bot filter's delay
+	// to pass.
 	Solves bool
 }
 

@@ -27,7 +27,8 @@ type Discount struct {
 	Types   []string `json:"types,omitempty"`  // nil: all
 }
 
-// NewCodes requests a batch of Count random sale codes, or of the given Codes.
+// NewCodes requests a batch of sale codes: either as many random codes as the Count field specifies, or those listed in
+// the Codes field.
 type NewCodes struct {
 	Name   string    `json:"name"`
 	Count  int       `json:"count,omitempty"`
@@ -51,7 +52,8 @@ func CodesPath(event, batch string) string {
 	return EventPath(event) + "/codes/" + url.PathEscape(batch)
 }
 
-// CreateCodes creates a batch of sale codes, or only validates it if dry is true. It requires an API key.
+// CreateCodes creates a batch of sale codes. If the dry parameter is true, it only validates the request (a dry run).
+// It requires an API key.
 func (c *Client) CreateCodes(ctx context.Context, event string, want NewCodes, dry bool) (CodeBatch, error) {
 	return post[CodeBatch](ctx, c, EventPath(event)+"/codes?dry_run="+strconv.FormatBool(dry), nil, want)
 }

@@ -15,11 +15,12 @@ type Cost struct {
 	Worked, Waited time.Duration
 }
 
-// Cost returns the cost of the latest Enter so far.
+// Cost returns the time that the latest call of Enter has spent on the bot filter so far.
 func (c *Client) Cost() Cost { return c.cost }
 
-// Enter joins a waiting room, waits until the visitor is called, and claims a pass, which it stores in the client's
-// cookies. It calls sleep between polls, and returns sleep's error. If sleep is nil, it uses Sleep with ctx.
+// Enter joins a waiting room, waits until the visitor may enter, and claims a pass, which it stores in the client's
+// cookies. Between polls it calls the sleep function, and stops if that returns an error. If the function is nil, Enter
+// uses Sleep with ctx.
 func (c *Client) Enter(ctx context.Context, room string, sleep func(time.Duration) error) error {
 	c.cost = Cost{}
 	if sleep == nil {

@@ -10,7 +10,7 @@ import (
 // server sees each n as a different network. The transport cannot reach other machines.
 func Network(n, connections int) *http.Transport { return Host(n, 0, connections) }
 
-// Host is like Network, but selects one of the network's 254 addresses. Network uses host 0.
+// Host is like Network, but the host parameter selects one of the network's 254 addresses. Network passes 0.
 func Host(n, host, connections int) *http.Transport {
 	from := &net.TCPAddr{IP: net.IPv4(127, byte(1+n/256), byte(n%256), byte(1+host%254))}
 	return &http.Transport{

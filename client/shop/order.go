@@ -71,7 +71,7 @@ type Ticket struct {
 	Code string `json:"code"` // the content of the barcode
 }
 
-// HoldRequest requests either specific Items or the Best available seats.
+// HoldRequest requests either specific seats and units (the Items field) or the best available seats (the Best field).
 type HoldRequest struct {
 	Items      []HoldItem     `json:"items,omitempty"`
 	Best       *BestAvailable `json:"best_available,omitempty"`
@@ -93,11 +93,11 @@ type BestAvailable struct {
 	Accessible int    `json:"accessible,omitempty"`
 }
 
-// Buyer is the contact of an order.
+// Buyer holds the contact details of an order's buyer.
 type Buyer struct {
 	Name  string `json:"name,omitempty"`
 	Email string `json:"email,omitempty"`
-	// Language selects the language of mails, such as "de".
+	// Language selects the language of emails, such as "de".
 	Language string `json:"language,omitempty"`
 }
 
@@ -145,8 +145,8 @@ func (c *Client) Refund(ctx context.Context, o Order, lines []Line) error {
 	return err
 }
 
-// RecordRefundPayment records that a refund of an order was paid by other means, such as the bank transfer with this
-// reference. It requires an operator's key with the scope ops.
+// RecordRefundPayment records that a refund of an order was paid by other means, such as a bank transfer. The reference
+// identifies that payment. It requires an operator's key with the "ops" scope.
 func (c *Client) RecordRefundPayment(ctx context.Context, order, refund, reference string) (Order, error) {
 	return post[Order](ctx, c, "/v1/orders/"+order+"/refunds/"+refund+"/payment", nil,
 		map[string]string{"reference": reference})
@@ -169,7 +169,7 @@ func (c *Client) Press(ctx context.Context, p Payment, button string) (Payment, 
 	return post[Payment](ctx, c, p.PayURL, nil, map[string]string{"action": button})
 }
 
-// Tickets returns the tickets of an order; ready is false while they are being issued.
+// Tickets returns the tickets of an order. The boolean is false while they are still being issued.
 func (c *Client) Tickets(ctx context.Context, id, token string) (list []Ticket, ready bool, err error) {
 	var j struct {
 		Tickets []Ticket `json:"tickets"`

@@ -17,19 +17,21 @@ type Standing struct {
 	NextPollMs int64  `json:"next_poll_ms"`
 	Pass       string `json:"pass"` // set on admission, and also stored as a cookie
 	ExpiresInS int64  `json:"expires_in_s"`
-	// Settled reports whether the place counts in the queue. If it does not, Settle has the requirements.
+	// Settled reports whether the place has passed the bot filter and counts in the queue. If not, the Settle field lists
+	// the requirements.
 	Settled bool    `json:"settled"`
 	Settle  *Settle `json:"settle"`
 }
 
-// Settle lists the ways to make a place count: waiting, a proof of work, or signing in.
+// Settle lists the ways to pass the bot filter: waiting, a proof of work, or signing in.
 type Settle struct {
 	WaitS  int64           `json:"wait_s"`
 	Work   json.RawMessage `json:"work"`
 	SignIn string          `json:"sign_in"`
-	// DelayS is the part of WaitS that Work does not shorten, because the address has had many places.
+	// DelayS is the part of WaitS that a proof of work does not shorten, because the address is rate limited.
 	DelayS int64 `json:"delay_s"`
-	// MissesDraw reports that the lobby closes, in LobbyS, before WaitS is over. Work still helps if DelayS is less.
+	// MissesDraw reports that the lobby closes before the wait of WaitS seconds is over. The lobby closes in LobbyS
+	// seconds. A proof of work still gets the visitor into the draw if DelayS < LobbyS.
 	MissesDraw bool  `json:"misses_draw"`
 	LobbyS     int64 `json:"lobby_s"`
 }
@@ -73,7 +75,7 @@ func (c *Client) Redeem(ctx context.Context, room, code string) (Standing, error
 	return s, err
 }
 
-// Prove joins with the solution of a proof of work, which settles the visitor's place.
+// Prove joins with the solution of a proof of work, so that the visitor's place passes the bot filter.
 func (c *Client) Prove(ctx context.Context, room, solution string) (Standing, error) {
 	s, _, err := c.postRoom(ctx, room, "join", map[string]string{"work": solution})
 	return s, err
@@ -84,7 +86,7 @@ func (c *Client) Place(ctx context.Context, room string) (Standing, error) {
 	return get[Standing](ctx, c, roomPath(room, "place"), nil)
 }
 
-// Claim requests a pass. If inside is false, the visitor must claim again after s.Next().
+// Claim requests a pass and reports whether the visitor was admitted. If not, the caller must retry after s.Next().
 func (c *Client) Claim(ctx context.Context, room string) (s Standing, inside bool, err error) {
 	if semaphore := c.options.Claims; semaphore != nil {
 		select {

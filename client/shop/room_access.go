@@ -6,7 +6,7 @@ import (
 	"net/url"
 )
 
-// RoomAccess is the owner of a waiting room, and the other organisers that may use it.
+// RoomAccess names the organiser that owns a waiting room, and the other organisers that may use it.
 type RoomAccess struct {
 	Name      string   `json:"name"`
 	Organiser string   `json:"organiser,omitempty"` // empty: the operator
@@ -16,7 +16,7 @@ type RoomAccess struct {
 	Warnings  []string `json:"warnings,omitempty"`
 }
 
-// RoomAccessChange changes the owner of a waiting room, or the organisers that it is open to.
+// RoomAccessChange changes which organiser owns a waiting room, or which other organisers may use it.
 type RoomAccessChange struct {
 	Organiser    *string  `json:"organiser,omitempty"` // nil keeps the owner; empty is the operator
 	OpenTo       []string `json:"open_to,omitempty"`
@@ -30,7 +30,8 @@ func (c *Client) Rooms(ctx context.Context) ([]RoomAccess, error) {
 	return doc.Rooms, err
 }
 
-// ChangeRoomAccess assigns or opens a waiting room. It needs an API key with the role ops and without an organiser.
+// ChangeRoomAccess assigns a waiting room to an organiser, or shares it with others. It needs an API key that has the
+// "ops" role and belongs to no organiser.
 func (c *Client) ChangeRoomAccess(ctx context.Context, room string, change RoomAccessChange) (a RoomAccess, err error) {
 	_, _, err = c.Do(ctx, Call{Method: http.MethodPatch, Path: "/v1/rooms/" + url.PathEscape(room), Body: change,
 		Into: &a})

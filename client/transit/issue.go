@@ -22,8 +22,8 @@ import (
 // backdate is how long before its creation a certificate becomes valid, to tolerate clock skew.
 const backdate = 24 * time.Hour
 
-// NewAuthority creates a certificate authority for node certificates. secret holds its key and certificate in PEM, and
-// public only the certificate.
+// NewAuthority creates a certificate authority for node certificates. It returns the private key together with the
+// certificate, the certificate alone (both in PEM), and the expiry time.
 func NewAuthority(validity time.Duration) (secret, public []byte, ends time.Time, err error) {
 	serial, err := rand.Int(rand.Reader, new(big.Int).Lsh(big.NewInt(1), 127))
 	if err != nil {
@@ -40,8 +40,8 @@ func NewAuthority(validity time.Duration) (secret, public []byte, ends time.Time
 	return append(secret, public...), public, ends, err
 }
 
-// Issue creates a node certificate for the given host names and addresses. text holds the certificate and its key in
-// PEM.
+// Issue creates a node certificate for the given host names and addresses. It returns the certificate together with its
+// private key in PEM, and the expiry time.
 func Issue(authorityFile string, names []string, validity time.Duration) (text []byte, ends time.Time, err error) {
 	authority, err := readCertificate(authorityFile)
 	if err == nil && !authority.Leaf.IsCA {

@@ -95,7 +95,7 @@ type conn struct {
 	state  tls.ConnectionState // after the handshake
 }
 
-// handshakeByte is the first byte of TLS connections, and of no HTTP request.
+// handshakeByte is the first byte of every TLS connection. No plain HTTP request starts with it.
 const handshakeByte = 0x16
 
 // Read does the handshake first, within the server's deadline for request headers.
@@ -149,8 +149,8 @@ func (u *replayConn) Read(b []byte) (int, error) { return u.all.Read(b) }
 
 type connKey struct{}
 
-// Mark sets Request.TLS for requests over TLS. If only is set, it rejects all others. Call it after the handler is
-// set.
+// Mark makes the server set Request.TLS for requests that arrive over TLS. If the "only" parameter is true, the server
+// also rejects plain HTTP requests. Call Mark after setting server.Handler.
 func Mark(server *http.Server, only bool) {
 	server.ConnContext = func(ctx context.Context, c net.Conn) context.Context {
 		for {

@@ -74,7 +74,7 @@ func (t *Trust) pool() *x509.CertPool {
 	return t.roots.get()
 }
 
-// Dialer connects to nodes, with TLS if they speak it. It is safe for concurrent use.
+// Dialer connects to nodes, using TLS for those that support it. It is safe for concurrent use.
 type Dialer struct {
 	// Within is the timeout for connecting, without the handshake.
 	Within time.Duration
@@ -91,8 +91,8 @@ type Dialer struct {
 // handshakeTimeout is longer than a dial timeout, because a handshake needs CPU time on a busy node.
 const handshakeTimeout = 5 * time.Second
 
-// DialContext is for http.Transport. The URLs must begin with http: the dialer encrypts below HTTP, and HTTP/2 stays
-// off.
+// DialContext dials a node, for use as http.Transport.DialContext. Request URLs must use the http scheme, because the
+// dialer adds TLS below the HTTP layer. HTTP/2 is not used.
 func (d *Dialer) DialContext(ctx context.Context, network, addr string) (net.Conn, error) {
 	raw, err := (&net.Dialer{Timeout: d.Within, KeepAlive: 15 * time.Second}).DialContext(ctx, network, addr)
 	if err != nil || d.Trust == nil || d.Speaks != nil && !d.Speaks(addr) {
@@ -117,7 +117,7 @@ func (d *Dialer) DialContext(ctx context.Context, network, addr string) (net.Con
 	return conn, nil
 }
 
-// explain adds the remedy to the error of a handshake.
+// explain adds advice on how to fix a TLS handshake error.
 func (t *Trust) explain(err error, host string) error {
 	var unknown x509.UnknownAuthorityError
 	var name x509.HostnameError

@@ -40,8 +40,8 @@ type Verifier struct {
 	unknownKeys      atomic.Uint64
 }
 
-// NewVerifier returns a Verifier for the keys in a JWK set. A token's aud claim must include audience, and its iss
-// claim must equal issuer unless that is empty. Every error wraps ErrKeys.
+// NewVerifier returns a Verifier for the keys in a JWK set. A token's "aud" claim must include the given audience. If
+// the given issuer is not empty, the "iss" claim must equal it. Every error wraps ErrKeys.
 func NewVerifier(set []byte, issuer, audience string) (*Verifier, error) {
 	v := &Verifier{issuer: issuer, audience: audience}
 	if err := v.SetKeys(set); err != nil {
@@ -69,7 +69,8 @@ func (v *Verifier) SkippedKeys() string { return strings.Join(v.set.Load().skipp
 // UnknownKeys returns how many tokens have been rejected with the reason unknown-key.
 func (v *Verifier) UnknownKeys() uint64 { return v.unknownKeys.Load() }
 
-// Account verifies a token and returns its subject. now should come from the ledger's clock. Errors have type *Fault.
+// Account verifies a token and returns its subject. The current time should come from the ledger's clock. Errors have
+// type *Fault.
 func (v *Verifier) Account(text string, now time.Time) (string, error) {
 	claims, err := v.Claims(text, now)
 	if err != nil {

@@ -83,8 +83,8 @@ func (d *Drawn) Place(tid Tid) (rank uint64, ordinal int64, ok bool) {
 	return rank, ordinal, true
 }
 
-// RankAt returns the rank at a 1-based ordinal. For an ordinal below 1 it returns a rank below all lobby ranks, and for
-// one above N the last rank.
+// RankAt returns the rank at a 1-based position in the draw. For a position below 1, it returns a rank below all lobby
+// ranks. For a position beyond the end of the list, it returns the last rank.
 func (d *Drawn) RankAt(ordinal int64) uint64 {
 	ordinal = min(ordinal, d.N())
 	if ordinal < 1 {
@@ -104,7 +104,8 @@ type Point struct {
 	Count uint64
 }
 
-// Histogram returns at most limit points at evenly spaced ordinals, ending at N.
+// Histogram returns a cumulative histogram of the drawn ranks. It has at most limit points, at evenly spaced positions,
+// and ends with the last position.
 func (d *Drawn) Histogram(limit int) []Point {
 	n := d.N()
 	limit = int(min(int64(max(limit, 0)), n))

@@ -64,8 +64,8 @@ func (l *List) AppendRaw(raw []byte) error {
 	return nil
 }
 
-// Raw yields the tids from index from onwards as raw bytes, in chunks of at most 64 KiB. A chunk must not be modified,
-// and is valid until the next Append.
+// Raw yields the tids as raw bytes, starting at the given index, in chunks of at most 64 KiB. A chunk must not be
+// modified, and is valid until the next Append.
 func (l *List) Raw(from int64) iter.Seq[[]byte] {
 	return func(yield func([]byte) bool) {
 		for i := max(from, 0); i < l.n; {

@@ -15,8 +15,8 @@ import (
 // ReceiptFormat names the format of a receipt.
 const ReceiptFormat = "ticketrush-receipt/1"
 
-// receiptMax is the maximum size of a receipt in bytes. One for a million visitors has about 1,700, plus the escaped
-// name of the beacon's source.
+// receiptMax is the maximum size of a receipt in bytes. In a draw of a million visitors, a receipt has about 1,700
+// bytes, plus the escaped name of the beacon's source.
 const receiptMax = 8 << 10
 
 // Receipt proves a visitor's rank in a draw. In JSON, the tid is 32 hexadecimal digits, and the path hashes are base64

@@ -79,7 +79,8 @@ func (h *Host) addLobbyBatch(edition uint16, b *room.Batch) {
 	}
 }
 
-// stepDraw starts the next stage of the draw (commit, seal or draw) if it is due. The caller must hold h.mu.
+// stepDraw starts the next stage of the draw if it is due: committing to a secret, sealing the list, or drawing. The
+// caller must hold h.mu.
 func (h *Host) stepDraw(ctx context.Context, now time.Time) {
 	d := &h.draw
 	if !h.room.Committed() {
@@ -104,10 +105,12 @@ func (h *Host) stepDraw(ctx context.Context, now time.Time) {
 	}
 }
 
-// roundMargin is the time allowed for storing and publishing the seal before its beacon round is published.
+// roundMargin is the time allowed for storing and publishing the sealed list's root before drand publishes the round
+// that the draw will use.
 const roundMargin = time.Second
 
-// seal seals list, which it takes ownership of, and records the result. It runs in a worker goroutine.
+// seal sorts and hashes the lobby's list, and records the result. It takes ownership of the list, and runs in a worker
+// goroutine.
 func (h *Host) seal(edition uint16, list *draw.List) {
 	sealed := draw.Seal(list)
 	h.mu.Lock()
@@ -218,8 +221,8 @@ func (h *Host) awaitBeacon(ctx context.Context, edition uint16, seal room.Seal) 
 	}
 }
 
-// beaconSource returns the beacon source fixed by seal. Relays are interchangeable, so the currently configured ones
-// replace those in the seal.
+// beaconSource returns the source of randomness that was fixed when the list was sealed. drand relays are
+// interchangeable, so the currently configured relays replace those stored in the seal.
 func (h *Host) beaconSource(seal room.Seal) string {
 	if now := h.opt.Settings.Beacon; room.IsRelay(seal.Beacon) && room.IsRelay(now) {
 		return now

@@ -129,7 +129,7 @@ func beginsEdition(r *room.Record) bool {
 	return r.Kind == room.KindEdition || r.Kind == room.KindOccurrence && r.Base != 0
 }
 
-// supersededBy reports whether r and next are frontier moves with the same reason, so that only next is logged.
+// supersededBy reports whether both records are frontier moves with the same reason. Only the later one is then logged.
 func supersededBy(r, next *room.Record) bool {
 	return r.Kind == room.KindFrontier && next.Kind == room.KindFrontier && r.Reason == next.Reason
 }

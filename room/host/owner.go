@@ -48,24 +48,25 @@ type Owner interface {
 	Sync(ctx context.Context, report *room.Report) (*room.Answer, error)
 	// Claim requests a pass, and waits for the decision until claim.Until.
 	Claim(ctx context.Context, claim room.Claim) (Claimed, error)
-	// Renew extends a valid pass to expire life from now. If life is 0, it uses the room's PassLife, capped at the end of
-	// the visitor's turn.
+	// Renew extends a valid pass. The life parameter is the new TTL from now. If it is 0, the room's PassLife applies,
+	// capped at the visitor's time limit (turn).
 	Renew(ctx context.Context, tid room.Tid, renewal uint16, life time.Duration) (room.Session, error)
-	// MoreTime renews a valid pass and extends the visitor's turn by room.MoreTime, once.
+	// MoreTime renews a valid pass and extends the visitor's time limit (turn) by room.MoreTime. A turn can be extended
+	// once.
 	MoreTime(ctx context.Context, tid room.Tid, renewal uint16) (room.Session, error)
 	// Leave ends the visitor's pass. It does nothing if there is none.
 	Leave(ctx context.Context, tid room.Tid) error
-	// GiveUp is like Leave, but also forfeits the rest of the visitor's turn.
+	// GiveUp is like Leave, but also forfeits the rest of the time for which the visitor may stay admitted (the turn).
 	GiveUp(ctx context.Context, tid room.Tid) error
 	// Ban ends a visitor's pass and rejects their claims until the given time.
 	Ban(ctx context.Context, tid room.Tid, until time.Time) error
 	// Redeem exchanges an access code, which is limited to the given number of uses, for a priority rank.
 	Redeem(ctx context.Context, tid room.Tid, serial uint32, uses int) (rank uint64, err error)
-	// Offer makes a place available for handover with code, and returns the offer's remaining TTL. If look is true, it
-	// only queries an existing offer. See room.Room.Offer.
+	// Offer makes a place available for handover under the given code, and returns the offer's remaining TTL. If the look
+	// parameter is true, it only queries an existing offer. See room.Room.Offer.
 	Offer(ctx context.Context, place room.Place, code room.Digest, look bool) (left time.Duration, err error)
-	// Handover transfers the place offered under code to taker. It is idempotent for the same taker. See
-	// room.Room.Handover.
+	// Handover transfers the place offered under the given code to the device that the taker digest identifies. It is
+	// idempotent for the same device. See room.Room.Handover.
 	Handover(ctx context.Context, code, taker room.Digest) (room.Place, error)
 	// IssueCodes allocates serial numbers for n access codes and returns the first.
 	IssueCodes(ctx context.Context, n uint32, reason string) (first uint32, err error)
@@ -83,9 +84,9 @@ type Owner interface {
 // Store persists a room: a snapshot, the later batches, the lobby's list and the transparency log. Writes are fenced,
 // and fail with ErrLost once another owner has taken over.
 type Store interface {
-	// Load returns the snapshot and the later batches. found is false for a new room.
+	// Load returns the snapshot and the later batches. The boolean is false for a new room.
 	Load(ctx context.Context) (snapshot room.State, batches []room.Batch, found bool, err error)
-	// LoadLobby calls each with the lobby tids of every batch of the edition, in order.
+	// LoadLobby calls the given function with the lobby's visitor IDs from every batch of the edition, in order.
 	LoadLobby(ctx context.Context, edition uint16, each func(room.Tids) error) error
 	// ReadLog returns the existing transparency log entries with indexes in [from, to). It may be called concurrently at
 	// any time after Load.

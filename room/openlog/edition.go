@@ -42,8 +42,8 @@ func (s *editionState) applyEntry(head Head, e []byte) (draw.Step, error) {
 	return "", nil
 }
 
-// decodeOnce decodes an entry that may occur only once per edition into *field. inOrder reports whether its predecessor
-// has been seen.
+// decodeOnce decodes a log entry into *field, and fails if the edition already has an entry of that kind. The inOrder
+// parameter is true if the entry that must precede it has been seen.
 func decodeOnce[T any](field **T, e []byte, inOrder bool) (draw.Step, error) {
 	v := new(T)
 	if err := decodeEntry(e, v); err != nil {

@@ -92,13 +92,14 @@ func (t *Tiles) Serve(path string, size int64) ([]byte, error) {
 	return out, nil
 }
 
-// ProveInclusion returns a proof, for tlog.CheckRecord, that entry index is in the log of the given size.
+// ProveInclusion returns a proof, for tlog.CheckRecord, that the entry at the given index is in the log of the given
+// size.
 func (t *Tiles) ProveInclusion(index, size int64) (tlog.RecordProof, error) {
 	return tlog.ProveRecord(size, index, t)
 }
 
-// ProveConsistency returns a proof, for tlog.CheckTree, that the log of size old is a prefix of the log of the given
-// size.
+// ProveConsistency returns a proof, for tlog.CheckTree, that the log at an earlier size (the first parameter) is a
+// prefix of the log at a later size (the second).
 func (t *Tiles) ProveConsistency(old, size int64) (tlog.TreeProof, error) {
 	return tlog.ProveTree(size, old, t)
 }
@@ -147,7 +148,8 @@ func (t *Tiles) ReadHashes(indexes []int64) ([]tlog.Hash, error) {
 	return out, nil
 }
 
-// leavesEnd returns the exclusive end of the leaves that indexes need from the tile that contains leaf lo.
+// leavesEnd returns the exclusive end of the range of leaves that must be read for the given hash indexes, within the
+// tile that contains leaf number lo.
 func leavesEnd(indexes []int64, lo int64) (end int64) {
 	for _, index := range indexes {
 		if level, n := tlog.SplitStoredHashIndex(index); level < tileHeight && n<<level >= lo &&
@@ -158,7 +160,7 @@ func leavesEnd(indexes []int64, lo int64) (end int64) {
 	return end
 }
 
-// leaves returns the hashes of n entries, starting at index from.
+// leaves returns the hashes of n consecutive entries, starting at the given index.
 func (t *Tiles) leaves(from, n int64) ([]tlog.Hash, error) {
 	entries, err := t.read(from, n)
 	if err != nil {

@@ -238,7 +238,7 @@ func (w *logVerifier) finish(o Options) {
 	}
 }
 
-// checkPrefix returns an error unless the log has this origin and its first size entries have this root.
+// checkPrefix returns an error unless the log has the given origin, and had the given Merkle root at the given size.
 func (w *logVerifier) checkPrefix(origin string, size int64, root tlog.Hash) error {
 	if origin != w.report.Checkpoint.Origin {
 		return fmt.Errorf("the other one is of the log %q", origin)

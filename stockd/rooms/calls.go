@@ -15,8 +15,8 @@ import (
 
 var errNotReady = host.ErrNotReady
 
-// withRoom wraps a handler that needs the room to be running on this node. If it is not, the wrapper responds with 404
-// for an unknown room, and otherwise with a retryable error.
+// withRoom wraps a handler that needs the room to be running on this node. If the room is not running, the wrapper
+// responds with a retryable error, or with 404 if the room does not exist.
 func withRoom(serve serveFunc) serveFunc {
 	return func(r *Rooms, w http.ResponseWriter, a *roomRequest) {
 		if a.room != nil && (a.room.host.Load() != nil || a.verb == "") {
@@ -57,7 +57,7 @@ func (a *roomRequest) runningHost() (*host.Host, error) {
 	return nil, errNotReady
 }
 
-// decodeForHost decodes the request body into in, and returns the room's host.
+// decodeForHost decodes the request body into the given value, and returns the room's host.
 func (a *roomRequest) decodeForHost(in any) (*host.Host, error) {
 	if err := a.decode(in); err != nil {
 		return nil, err

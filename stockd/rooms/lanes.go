@@ -11,10 +11,11 @@ import (
 	"ticketrush/room/host"
 )
 
-// lanesMax is the maximum number of concurrent appends. One lane commits about a thousand batches per second.
+// lanesMax is the maximum number of write connections (lanes), and so of concurrent appends. One connection commits
+// about a thousand batches per second.
 const lanesMax = ledger.RoomLanes
 
-// laneOpenTimeout is the timeout for opening a lane.
+// laneOpenTimeout is the timeout for opening a write connection (lane).
 const laneOpenTimeout = 3 * time.Second
 
 // lanePool is a pool of lanes, the dedicated connections on which rooms write. It opens them on demand.
@@ -34,7 +35,8 @@ func newLanePool(db laneOpener, timeout time.Duration) *lanePool {
 		busy: map[*ledger.RoomLane]struct{}{}}
 }
 
-// withLane runs call on a pooled lane. On timeout it closes the connection instead of cancelling the statement.
+// withLane runs the given function on a pooled write connection (lane). On timeout it closes the connection instead of
+// cancelling the statement.
 func (l *lanePool) withLane(ctx context.Context, call func(*ledger.RoomLane) error) error {
 	select {
 	case l.permits <- struct{}{}:
@@ -83,7 +85,7 @@ func (l *lanePool) take(ctx context.Context) (*ledger.RoomLane, error) {
 	return lane, nil
 }
 
-// put returns a healthy lane to the pool, and closes any other.
+// put returns a connection to the pool if it is healthy, and closes it otherwise.
 func (l *lanePool) put(lane *ledger.RoomLane, healthy bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

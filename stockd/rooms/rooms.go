@@ -241,8 +241,8 @@ func (r *Rooms) startRoom(row ledger.Room) error {
 	return nil
 }
 
-// runnerOf returns the runner of a room, or nil if it is not running here. served reports whether this node is the
-// confirmed owner of the partition.
+// runnerOf returns the runner of a room, or nil if the room is not running here. The boolean reports whether this node
+// is the confirmed owner of the partition.
 func (r *Rooms) runnerOf(name string, part stock.PartitionID) (t *runner, served bool) {
 	if !r.node.Promising() {
 		return nil, false

@@ -191,7 +191,7 @@ func (r *Rooms) ticketSupply(name string) *room.Supply {
 	return &s
 }
 
-// edgesMax is the number of remembered edges at which stale ones are pruned. A room has at most 255 edges.
+// edgesMax is the size of a runner's edge list at which stale entries are pruned. A room has at most 255 edges.
 const (
 	edgesMax  = 512
 	edgeFresh = 10 * time.Second // an edge is inactive after this long without a sync
