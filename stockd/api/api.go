@@ -24,8 +24,8 @@ import (
 type Config struct {
 	Node   Node
 	Orders Orders
-	// Access stores the owners of rooms and the origins of orders. If it is nil, tokens are not bound to API keys, and
-	// the API does not know the owners of rooms.
+	// Access stores which organiser owns each waiting room and which API key created each order. If it is nil, tokens are
+	// not bound to API keys, and the API does not know the owners of rooms.
 	Access AccessLedger
 	// Contacts stores the buyers' contact details.
 	Contacts *contact.Book
@@ -33,19 +33,19 @@ type Config struct {
 	Tokens *order.Tokens
 	// RoomKeys verifies passes. If it is nil, only API keys can create holds for events that have a room.
 	RoomKeys *pass.Keyring
-	// Admits reports whether the room's owner still honours a pass with a valid signature. If it is nil, every such pass
-	// is accepted.
+	// Admits asks the node that owns a waiting room whether a correctly signed pass is still valid. If Admits is nil,
+	// every correctly signed pass is accepted.
 	Admits func(ctx context.Context, room string, token *pass.Token) bool
 	// IssueCode allocates the serial number of a room's access code. If it is nil, sale codes do not let visitors skip the
 	// queue.
 	IssueCode func(ctx context.Context, room, reason string) (serial uint32, err error)
 	// Accounts verifies account tokens from the organiser's site. If it is nil, all such tokens are rejected.
 	Accounts *account.Verifier
-	// AccountRequired makes events with a limit per account require an account token, even from visitors with a pass. If
-	// it is false, the limit applies per visitor.
+	// AccountRequired makes an account token mandatory for events that have a purchase limit per account, even if the
+	// visitor has a pass. If it is false, the limit applies per visitor to requests without an account token.
 	AccountRequired bool
-	// Pseudonyms is the required 32-byte secret for hashing accounts and identity documents before they are counted. It
-	// must be the same on all nodes, and must not change while an event is on sale.
+	// Pseudonyms is the required 32-byte secret for hashing account names and identity document numbers, which purchase
+	// limits are counted by. It must be the same on all nodes, and must not change while an event is on sale.
 	Pseudonyms []byte
 	Log        *slog.Logger // nil means slog.Default
 	Registry   *prometheus.Registry
@@ -73,15 +73,16 @@ type Config struct {
 	// IP address, at ten times the rate, because many visitors can share one. Zero means 20, and a negative value disables
 	// the limit.
 	ReadsPerSecond float64
-	// WritesPerSecond is the corresponding limit for writes. An IP address gets fifty times the rate. API keys and payment
-	// providers are exempt.
+	// WritesPerSecond is the write rate limit per visitor, and works like ReadsPerSecond. An IP address gets fifty times
+	// the rate. API keys and payment providers are exempt.
 	WritesPerSecond float64
 	// StreamsMax limits this node's availability streams, which use about 40 kB each. Further clients must poll. Zero
 	// means 10,000.
 	StreamsMax int
 	// Gate sheds load when the node is overloaded. If it is nil, the defaults of shed.Config apply.
 	Gate *shed.Gate
-	// GateBegan is the origin of Gate's clock, on which all users of the gate must agree. Zero means now.
+	// GateBegan is the zero point of the load shedder's clock. Everything that shares Gate must use the same value. Zero
+	// means now.
 	GateBegan time.Time
 	// TrustedProxies lists the addresses whose X-Forwarded-For and X-Forwarded-Proto headers are trusted; nil means
 	// loopback. From other addresses, these headers must be signed with InternalKey, as edges do. X-Wr-Tid always needs

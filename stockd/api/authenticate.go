@@ -14,12 +14,12 @@ import (
 	"ticketrush/stockd/order"
 )
 
-// authenticator identifies the caller from the request and the node's memory, without I/O. It returns the errors that
-// the handler would. It runs before load shedding, so that requests with an invalid token do not take slots from
-// buyers.
+// authenticator identifies the caller from the request and the node's memory, without I/O. It rejects bad credentials
+// with the same errors as the route's handler. It runs before load shedding, so that requests with an invalid token do
+// not take concurrency slots from buyers.
 type authenticator func(s *server, r *http.Request) (rateLimitKey, error)
 
-// rateLimitKey identifies the caller to which a write is charged, such as an order.
+// rateLimitKey names the rate-limit bucket that a write counts against, such as the bucket of one order.
 type rateLimitKey string
 
 const (
@@ -28,8 +28,8 @@ const (
 	unverifiedKey rateLimitKey = "unknownKey" // an API key that is not in the cache
 )
 
-// authenticate checks the credentials that the route requires and applies the write rate limit. Calling refund returns
-// the write to the caller's allowance.
+// authenticate checks the credentials that the route requires and applies the write rate limit. The returned refund
+// function undoes the charge against that limit.
 func (s *server) authenticate(rt route, r *http.Request) (refund func(), err error) {
 	key, authErr := anonymous, error(nil)
 	if rt.authenticator != nil {
@@ -47,8 +47,8 @@ func (s *server) authenticate(rt route, r *http.Request) (refund func(), err err
 	return refund, authErr
 }
 
-// An API key that is not cached needs a database lookup. These constants limit the concurrency of such lookups and the
-// wait for one, so that invalid keys cannot overload the ledger.
+// An API key that is not cached needs a database lookup. These constants limit how many lookups run at once and how
+// long a request waits to start one, so that invalid keys cannot overload the ledger.
 const (
 	keyLookups    = 8
 	keyLookupWait = time.Second

@@ -82,7 +82,7 @@ type SearchLedger interface {
 	OrdersFound(ctx context.Context, ids []uuid.UUID, events []int32, limit int32) ([]ledger.FoundOrder, error)
 }
 
-// DeskLedger provides the queries for reports, tills, guest lists and support.
+// DeskLedger provides the box office's database queries: sales reports, tills, guest lists and order search.
 type DeskLedger interface {
 	SearchLedger
 
@@ -105,7 +105,8 @@ type DeskOrders interface {
 	IssueGuest(ctx context.Context, g *ledger.Guest, named bool) error
 }
 
-// Terms is the part of the ledger that stores sale codes, event images and the terms of holds.
+// Terms is the part of the ledger that stores sale codes, event images and the pricing terms under which each hold was
+// created.
 type Terms interface {
 	PictureGet(ctx context.Context, event stock.EventID, digest string) ([]byte, error)
 	HoldTerms(ctx context.Context, hold uuid.UUID) (stock.Terms, error)
@@ -178,11 +179,12 @@ type Orders interface {
 }
 
 // A buyer's token cannot be revoked, so only the buyer and the API key that opened the order receive it. Every other
-// key receives bound tokens, which are valid only while that key is. Whatever is obtained with a bound token is bound
-// to the same key: links, cookies and open ticket offers. A completed transfer is final, because its recipient has no
-// other way to the ticket.
+// API key receives bound tokens, which are valid only while that key is valid. Links, cookies and open ticket offers
+// that are obtained with a bound token are bound to the same key. A completed ticket transfer is not bound, because its
+// recipient has no other way to access the ticket.
 
-// AccessLedger stores the owners of rooms, and the API keys behind orders, guest lists and ticket offers.
+// AccessLedger stores which organiser owns each waiting room, and which API key created each order, guest list and
+// ticket offer.
 type AccessLedger interface {
 	RoomsAccess(ctx context.Context) ([]ledger.RoomAccess, error)
 	RoomAccess(ctx context.Context, room string) (ledger.RoomAccess, error)

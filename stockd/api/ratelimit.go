@@ -10,16 +10,16 @@ import (
 	"ticketrush/stockd/internal/rest/problem"
 )
 
-// Many visitors can share an IP address, for example in a company or a mobile network, so its rate limit is a multiple
-// of a visitor's. The weight for writes is higher because they all write at once when a sale without a waiting room
-// opens.
+// Many visitors can share an IP address, for example in a company or a mobile network, so the rate limit of an address
+// is a multiple of the limit per visitor. The multiplier is higher for writes, because all those visitors write at once
+// when a sale without a waiting room opens.
 const (
 	addressReadWeight  = 10
 	addressWriteWeight = 50
 )
 
-// clientKey returns the rate-limit key and weight of a request: the visitor ID if an edge has signed it, otherwise the
-// IP address. Forged headers therefore do not increase a client's allowance.
+// clientKey returns a request's rate-limit key and the multiplier for its limit. The key is the visitor ID if an edge
+// has signed that ID, and otherwise the IP address. Forged headers therefore do not raise a client's limit.
 func (s *server) clientKey(r *http.Request, addressWeight float64) (name string, weight float64) {
 	if tid := r.Header.Get("X-Wr-Tid"); tid != "" && pass.Vouched(s.InternalKey, r.Header, s.Now()) {
 		return "tid " + tid, 1
@@ -63,8 +63,8 @@ func (s *server) limitWrite(r *http.Request, key rateLimitKey, authFailed bool) 
 	return func() { s.writes.Refund(name) }, nil
 }
 
-// isRetriedByEdge reports whether edges retry automatically after err, many times a second. Such retries are not
-// charged to the visitor.
+// isRetriedByEdge reports whether err is an error that edges retry automatically, many times a second. Such retries do
+// not count against the visitor's rate limit.
 func isRetriedByEdge(err error) bool {
 	if err == nil {
 		return false

@@ -114,5 +114,6 @@ func newTickets(shared *rest.Shared, cfg Config) *tickets.Server {
 		MailFrom: cfg.MailFrom})
 }
 
-// Letters returns the source of mails. They contain the same tickets, calendar entry and link that the API returns.
+// Letters returns the function that composes queued emails. The emails contain the same tickets, calendar entry and
+// order link that the API returns.
 func Letters(cfg Config) mail.Source { return newTickets(newShared(cfg), cfg).Letter }

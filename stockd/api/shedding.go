@@ -75,10 +75,11 @@ func (s *server) serveWithSlot(rt route, w *recorder, r *http.Request, arrived t
 	return rt.serve(w, r.WithContext(node.Arrived(ctx, arrived)))
 }
 
-// elapsed returns the current time on the gate's clock.
+// elapsed returns the current time on the load shedder's clock.
 func (s *server) elapsed() time.Duration { return time.Since(s.gateEpoch) }
 
-// acquireSlot waits for a slot, for at most the class's maximum wait. The release function is idempotent.
+// acquireSlot waits for a concurrency slot from the load shedder, up to the queueing timeout of the priority class. The
+// returned release function is idempotent.
 func (s *server) acquireSlot(ctx context.Context, class shed.Class) (release func(), err error) {
 	arrived := s.elapsed()
 	ticket, reason := s.Gate.Enter(class, arrived)
@@ -115,8 +116,9 @@ func (s *server) awaitSlot(ctx context.Context, ticket *shed.Ticket, patience ti
 // overloadRetryMax is the longest retry delay after load shedding, before jitter.
 const overloadRetryMax = 5 * time.Second
 
-// overloadProblem returns the problem for a shed request. Retry-After is inversely proportional to the class's share;
-// otherwise each client of a class with a share of 0.1 would send ten requests.
+// overloadProblem returns the error response for a request that load shedding rejected. Retry-After is inversely
+// proportional to the admitted fraction of the request's priority class. With a fixed delay, each client would send ten
+// requests when only a tenth are admitted.
 func (s *server) overloadProblem(class shed.Class, reason shed.Reason) *problem.Problem {
 	share := s.Gate.Numbers(s.elapsed()).Share[class]
 	wait := min(time.Duration(math.Round(float64(problem.OverloadRetry)/max(share, 0.01))), overloadRetryMax)
@@ -127,7 +129,7 @@ func (s *server) overloadProblem(class shed.Class, reason shed.Reason) *problem.
 	return problem.New(problem.Overloaded, detail).WithRetryAfter(problem.Jitter(wait))
 }
 
-// gateMetrics is a prometheus.Collector that reads the gate's state at each scrape.
+// gateMetrics is a prometheus.Collector that reads the load shedder's state at each scrape.
 type gateMetrics struct{ *server }
 
 var (

@@ -26,9 +26,10 @@ func scanOf(e admission.Entry) ledger.Scan {
 	return ledger.Scan{Ticket: e.Ticket, Gate: e.Gate, At: e.At}
 }
 
-// admissionsWorker returns the periodic job that restores lost admissions. Commits can be lost only when Postgres
-// restarts or fails over, so the job then compares all admissions with the ledger. It keeps retrying those whose ticket
-// was lost too, because the ticket may be reissued or adopted.
+// admissionsWorker returns the periodic job that restores check-ins which the ledger has lost. Commits can be lost only
+// when Postgres restarts or fails over. After either, the job compares all check-ins in the node's memory with the
+// ledger. If a check-in's ticket was lost too, the job keeps retrying, because the ticket may later be reissued or
+// recovered.
 func (s *Service) admissionsWorker() func(context.Context) error {
 	var postgresStart, nextExpiry time.Time
 	var pending []admission.Entry
@@ -59,8 +60,8 @@ func (s *Service) admissionsWorker() func(context.Context) error {
 	}
 }
 
-// restoreAdmissions stores the admissions whose ticket has no check-in in the ledger. It returns those for which that
-// is impossible because the ledger does not know the ticket.
+// restoreAdmissions writes to the ledger each remembered check-in that the ledger lacks. It returns the check-ins that
+// it could not write because the ledger does not know their ticket.
 func (s *Service) restoreAdmissions(ctx context.Context, list []admission.Entry) (unknown []admission.Entry, _ error) {
 	type origin struct {
 		event  stock.EventID

@@ -32,7 +32,8 @@ type SaleRecorder interface {
 	Sale(ctx context.Context, ref string) (Sale, error)
 }
 
-// refundReporter is a Provider that reports partial refunds, whose payments still have the state captured.
+// refundReporter is a Provider that can report how much of a payment was refunded. The payment's state does not show
+// this, because a partly refunded payment is still "captured".
 type refundReporter interface {
 	// Refunded returns the refunded amount of a payment in minor units.
 	Refunded(ctx context.Context, ref string) (int64, error)
@@ -56,8 +57,9 @@ func (s *Service) describeSale(ctx context.Context, in *Intent, o *steps.Order) 
 	return nil
 }
 
-// FindLostSale reads a successful payment from its provider, for adoption. The amount is the provider's. The seats are
-// those of the ledger's order if the payment survived, and otherwise those that the provider has recorded.
+// FindLostSale reads a successful payment from its provider, so that a sale which the ledger has lost can be recorded
+// again ("adopted"). The amount comes from the provider. The seats come from the ledger's order if the ledger still has
+// the payment, and otherwise from the provider's record of the sale.
 func FindLostSale(ctx context.Context, l *ledger.DB, from Provider, ref string) (ledger.LostSale, error) {
 	status, err := from.Status(ctx, ref)
 	if errors.Is(err, ledger.ErrNotFound) { // the sandbox bank is stored in the ledger, and loses payments with it
@@ -82,7 +84,7 @@ func FindLostSale(ctx context.Context, l *ledger.DB, from Provider, ref string) 
 		if err != nil {
 			return lost, fmt.Errorf("%w: %w; adopt its tickets instead", ledger.ErrNotAdopted, err)
 		}
-		// Events about the money use the second reference, and some may be stored under it already.
+		// Payment events use the provider's second reference (Status.Also), and some may already be stored under it.
 		lost.Event, lost.Lines, lost.Payment = sale.Event, sale.Lines, ledger.Payment{OrderID: sale.Order,
 			ID: steps.PaymentID(sale.Order, sale.Attempt, from.Name()), Attempt: sale.Attempt, Provider: from.Name(),
 			ProviderRef: cmp.Or(status.Also, ref)}
@@ -100,7 +102,7 @@ func FindLostSale(ctx context.Context, l *ledger.DB, from Provider, ref string) 
 	return lost, nil
 }
 
-// survivingPayment returns a payment of the ledger and the UID of its event.
+// survivingPayment looks up a payment that the ledger has not lost, and returns it with the UID of its event.
 func survivingPayment(ctx context.Context, l paymentReader, provider, ref string) (ledger.Payment, uuid.UUID, error) {
 	p, err := l.PaymentByRef(ctx, provider, ref)
 	if err != nil {
@@ -121,7 +123,8 @@ func recordedSale(ctx context.Context, from Provider, ref string) (Sale, error) 
 	return Sale{}, ErrNoSale
 }
 
-// awaitsAdoptionError postpones the refund of an unmatched payment. Like ErrLimited, it does not count as an attempt.
+// awaitsAdoptionError postpones the refund of a payment that matches no order, because it may belong to a lost sale
+// that an operator can still recover. Like ErrLimited, it does not count as a failed attempt of the outbox job.
 type awaitsAdoptionError struct{ remedy string }
 
 func (e awaitsAdoptionError) Error() string {
@@ -131,8 +134,9 @@ func (e awaitsAdoptionError) Error() string {
 func (awaitsAdoptionError) Is(target error) bool      { return target == ErrLimited }
 func (awaitsAdoptionError) RetryAfter() time.Duration { return callBackoffMax }
 
-// checkOrphan returns an error if an unmatched payment may belong to a lost sale whose seats are quarantined or whose
-// tickets were adopted.
+// checkOrphan returns an error if a payment that matches no order must not be refunded yet. That is the case if it may
+// belong to a sale that the ledger has lost, and the sale's seats are quarantined or its tickets were recovered
+// ("adopted").
 func (s *Service) checkOrphan(ctx context.Context, back *steps.Reversal) error {
 	if needed, err := s.ledger.OrphanNeedsCheck(ctx, back.Provider, back.Ref); err != nil || !needed {
 		return err

@@ -55,8 +55,9 @@ func boxOfficePayment(o *ledger.Order, key uuid.UUID, method string) ledger.Paym
 		ProviderRef: prefix + "-" + id.String(), Currency: o.Currency, State: PaymentAuthorized}
 }
 
-// PayAtDesk pays an order with money that box office staff have collected. A repeated key returns the original payment
-// and sets again. If dry is set, it only validates the request. Errors: ErrKeyReused and those of StartPayment.
+// PayAtDesk pays an order with money that box office staff have collected. If the idempotency key was used before, it
+// returns the original payment and the "again" result is true. In a dry run it only validates the request. Errors:
+// ErrKeyReused and those of StartPayment.
 func (s *Service) PayAtDesk(ctx context.Context, o *ledger.Order, key uuid.UUID, taking ledger.Taking,
 	dry bool) (p ledger.Payment, again bool, err error) {
 	if o.Total == 0 {

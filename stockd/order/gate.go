@@ -11,8 +11,8 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// Gates admit tickets from DoorsBefore before an event starts until it ends, or until DoorsAfter after its start if it
-// has no end time.
+// DoorsBefore and DoorsAfter define the period in which gates admit tickets. It begins DoorsBefore before the event
+// starts. It lasts until the event ends or, if the event has no end time, until DoorsAfter after the start.
 const (
 	DoorsBefore = 24 * time.Hour
 	DoorsAfter  = 24 * time.Hour
@@ -23,14 +23,15 @@ func (s *Service) TicketsForGate(ctx context.Context, event stock.EventID) ([]le
 	return s.ledger.TicketsForGate(ctx, event)
 }
 
-// TicketsRevoked returns up to count void tickets of an event, starting after the cursor (after, afterID).
+// TicketsRevoked returns one page of an event's void tickets, with at most count entries. The after and afterID
+// parameters are the pagination cursor.
 func (s *Service) TicketsRevoked(ctx context.Context, event stock.EventID, after time.Time, afterID uuid.UUID,
 	count int32) ([]ledger.RevokedTicket, error) {
 	return s.ledger.TicketsRevoked(ctx, event, after, afterID, count)
 }
 
-// LastLoss returns the time until which the ledger may have lost tickets: the present during a halt, otherwise the
-// time of the last `stockd restored`, or a time in 1970 if there was none.
+// LastLoss returns the latest time at which the ledger may have lost tickets. During a halt, that is the current time.
+// Otherwise it is the time at which `stockd restored` last ran, or a time in 1970 if it never has.
 func (s *Service) LastLoss(ctx context.Context) (time.Time, error) {
 	identity, err := s.ledger.IdentityGet(ctx)
 	if identity.HaltedAt.Valid {
@@ -39,8 +40,9 @@ func (s *Service) LastLoss(ctx context.Context) (time.Time, error) {
 	return time.UnixMicro(identity.Generation), err
 }
 
-// CheckIn records an online scan. Of concurrent scans for one seat, exactly one is reported as the first, or at most
-// one if they reach different primaries. A repeated request gets the same verdict.
+// CheckIn records an online ticket scan. If one seat is scanned several times concurrently, exactly one scan is
+// reported as the first. If the scans reach different Postgres primaries, at most one is. A repeated request gets the
+// same verdict.
 func (s *Service) CheckIn(ctx context.Context, event stock.EventID, ticket uuid.UUID, gate string, apiKey,
 	request uuid.UUID) (ledger.CheckinVerdict, error) {
 	remembered := s.config.Admissions.Find(ticket)

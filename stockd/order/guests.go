@@ -14,13 +14,14 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// GuestHold is the TTL that the holds for a guest list need.
+// GuestHold is the TTL to use for the holds of a guest list.
 const GuestHold = steps.DeskFor
 
-// guestConcurrency is high enough to fill the ledger's batches and low enough to leave capacity for buyers.
+// guestConcurrency limits the concurrent calls of EachGuest. It is high enough to fill the ledger's batches and low
+// enough to leave capacity for buyers.
 const guestConcurrency = 128
 
-// EachGuest calls do for each i in [0, n) with bounded concurrency. It starts no more calls after the first error.
+// EachGuest calls do(i) for each i in [0, n) with bounded concurrency. It starts no more calls after the first error.
 func EachGuest(ctx context.Context, n int, do func(i int) error) error {
 	g, going := errgroup.WithContext(ctx)
 	g.SetLimit(guestConcurrency)
@@ -68,8 +69,8 @@ func (s *Service) Invite(ctx context.Context, list *ledger.GuestList, open []Ope
 	return err
 }
 
-// openGuest is like Open but avoids reading back a single-segment order. It returns a zero order if the owner rejects
-// it.
+// openGuest is like Open, but does not read the new order back from the ledger if its hold is in a single segment. It
+// returns a zero order if the segment's owner rejects the request.
 func (s *Service) openGuest(ctx context.Context, r *OpenRequest) (o ledger.Order, err error) {
 	if r.Hold.Wide() {
 		o, _, err = s.Open(ctx, *r)
@@ -87,8 +88,8 @@ func (s *Service) openGuest(ctx context.Context, r *OpenRequest) (o ledger.Order
 	return o, s.contacts.Put(ctx, o.ID, r.contact())
 }
 
-// Withdraw cancels an order of a failed Invite and releases its seats. It does not cancel a paid order, whose list was
-// committed despite the error. It returns ErrNotFound if the order was never opened.
+// Withdraw cancels an order of a failed Invite and releases its seats. It does not cancel a paid order, because that
+// means the guest list was committed despite the error. It returns ErrNotFound if the order was never opened.
 func (s *Service) Withdraw(ctx context.Context, id uuid.UUID, request stock.Request) error {
 	o, err := s.Get(ctx, id)
 	if err == nil && o.State == Paying {
@@ -100,8 +101,8 @@ func (s *Service) Withdraw(ctx context.Context, id uuid.UUID, request stock.Requ
 	return err
 }
 
-// IssueGuest issues the tickets of an invited guest. If named is set, it binds the first ticket to the guest's name. It
-// is idempotent.
+// IssueGuest issues the tickets of an invited guest. If the named parameter is true, it binds the first ticket to the
+// guest's name. It is idempotent.
 func (s *Service) IssueGuest(ctx context.Context, g *ledger.Guest, named bool) error {
 	if err := s.Follow(ctx, g.OrderID); err != nil || !named || g.Name == "" {
 		return err

@@ -8,8 +8,8 @@ import (
 	"ticketrush/ledger"
 )
 
-// checkHalt returns ledger.ErrHalted during a halt. It guards the paths that reach a provider before they write to the
-// ledger, whose functions enforce the halt for all others.
+// checkHalt returns ledger.ErrHalted if the ledger is halted. Only code that calls a payment provider before writing to
+// the ledger needs it. Everywhere else, the ledger's own functions enforce the halt.
 func (s *Service) checkHalt(ctx context.Context) error {
 	halted, err := s.ledger.Halted(ctx)
 	if err == nil && halted {

@@ -43,8 +43,8 @@ func (e *TicketRefused) Error() string {
 	return fmt.Sprintf("the ticket change was rejected (%d)", e.Why)
 }
 
-// changeResult converts the ledger's result code for a ticket change to an error. again reports that the change had
-// already been made.
+// changeResult converts the ledger's result code for a ticket change to an error. The "again" result is true if the
+// change had already been made.
 func changeResult(answer int32, err error) (again bool, _ error) {
 	switch out := ledger.TicketChange(answer); {
 	case err != nil:
@@ -59,8 +59,8 @@ func changeResult(answer int32, err error) (again bool, _ error) {
 	return false, &TicketRefused{Why: ledger.TicketChange(answer)}
 }
 
-// ticketChangeResult is like changeResult for operations that a check-in prevents. The ledger reports a check-in as
-// ChangeTooLate, which is refined to ChangeCheckedIn here.
+// ticketChangeResult is like changeResult, for changes that are not allowed after check-in. The ledger reports a
+// checked-in ticket as ChangeTooLate, and this method replaces that with the more specific ChangeCheckedIn.
 func (s *Service) ticketChangeResult(ctx context.Context, ticket uuid.UUID, outcome int32,
 	err error) (again bool, _ error) {
 	if err == nil && outcome == int32(ledger.ChangeTooLate) {
@@ -94,8 +94,8 @@ type NameRequest struct {
 	Force       bool   // ignore the deadline and the limit
 }
 
-// NameTicket voids a ticket and issues a replacement whose code is bound to the name. again reports that the request is
-// a replay or that the ticket already has this name. Errors: TicketRefused, ErrNotFound.
+// NameTicket voids a ticket and issues a replacement whose code is bound to the holder's name. The "again" result is
+// true if the request is a replay or the ticket already has this name. Errors: TicketRefused, ErrNotFound.
 func (s *Service) NameTicket(ctx context.Context, w NameRequest) (t ledger.Ticket, again bool, err error) {
 	old, err := s.Ticket(ctx, w.Ticket)
 	if err != nil {

@@ -12,7 +12,8 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// OpenRequest is a request to create an order from a hold. ID encodes the hold's partition, and Lines fix the prices.
+// OpenRequest is a request to create an order from a hold. The ID field encodes the hold's partition, and the Lines
+// field sets the prices.
 type OpenRequest struct {
 	ID          uuid.UUID
 	Request     stock.Request
@@ -39,8 +40,9 @@ func (r *OpenRequest) command(buyer string) stock.Command {
 	}
 }
 
-// Open creates an order in a flush of the hold's owner. The result code is CodeOK, CodeReplay if the order already
-// existed, or the reason for a rejection. The contact is committed separately; if that fails, a retry stores it.
+// Open creates an order through the node that owns the hold, which commits it in its next batch. The result code is
+// CodeOK, CodeReplay if the order already existed, or the reason for a rejection. The buyer's contact details are
+// committed separately; if that fails, a retry stores them.
 func (s *Service) Open(ctx context.Context, r OpenRequest) (ledger.Order, stock.Answer, error) {
 	o, answer, err := s.open(ctx, r)
 	if err == nil && o.ID != uuid.Nil {

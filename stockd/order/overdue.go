@@ -10,8 +10,8 @@ import (
 	"ticketrush/stockd/order/steps"
 )
 
-// statusTimeout bounds the query about an overdue payment. It is shorter than the step's own timeout, so that the
-// outcome can still be committed when the provider hangs.
+// statusTimeout bounds the status query to the provider of an overdue payment. It is shorter than the timeout of the
+// whole workflow step, so that the outcome can still be committed when the provider hangs.
 const statusTimeout = callTimeout / 2
 
 var errUnresponsive = errors.New("the provider was not queried because its previous query timed out")
@@ -30,8 +30,9 @@ func (s *Service) sweepOverdue(ctx context.Context, stuck bool) error {
 	})
 }
 
-// overdueRound is the World of one batch of overdue orders. After a provider has timed out, the rest of the batch
-// treats it as unresponsive, so that timeouts do not add up and delay the release of seats.
+// overdueRound is the steps.World for one batch of overdue orders. It acts as a circuit breaker: after a provider has
+// timed out, the rest of the batch treats that provider as unresponsive, so that timeouts do not add up and delay the
+// release of seats.
 type overdueRound struct {
 	steps.World
 	timedOut sync.Map // by provider name

@@ -72,8 +72,8 @@ func (s *Service) Offer(ctx context.Context, o *ledger.Order) (*ledger.Late, err
 	return &l, err
 }
 
-// AnswerOffer accepts or declines the seats offered for a late payment; see steps.Steps.AnswerOffer. It is idempotent.
-// Errors: ErrNotFound, ErrNoOffer.
+// AnswerOffer accepts or declines the replacement seats offered to a buyer who paid late; see steps.Steps.AnswerOffer.
+// It is idempotent. Errors: ErrNotFound, ErrNoOffer.
 func (s *Service) AnswerOffer(ctx context.Context, id uuid.UUID, yes bool) (again bool, err error) {
 	if _, err := s.Get(ctx, id); err != nil {
 		return false, err

@@ -38,7 +38,8 @@ type Intent struct {
 	PayBy     time.Time // the attempt's deadline; does not change on a retry
 	Last      bool      // this is the order's last permitted attempt
 	Sale      *Sale     // set for a SaleRecorder
-	// EventName and Language are for the provider's payment page. They are set with Sale, and do not change on a retry.
+	// EventName and Language are for the provider's payment page. They are set whenever the Sale field is, and do not
+	// change on a retry.
 	EventName, Language string
 }
 
@@ -130,8 +131,8 @@ type Deferring interface {
 	Deferred(ctx context.Context, topic string, payload []byte, now time.Time) error
 }
 
-// LeastPayment returns the smallest amount, in minor units, that all providers accept in a currency, and the provider
-// that imposes it. The amount is 0 if there is no minimum. The minimum does not apply to free orders.
+// LeastPayment returns the smallest amount, in minor units, that all providers accept in a currency. It also returns
+// the provider with that minimum. The amount is 0 if there is no minimum. The minimum does not apply to free orders.
 func (s *Service) LeastPayment(currency string) (least int64, provider string) {
 	for name, p := range s.providers {
 		if b, ok := p.(Bounded); ok {

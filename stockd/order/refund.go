@@ -31,10 +31,10 @@ type CheckedInError struct{ Seats []stock.SeatID }
 
 func (e *CheckedInError) Error() string { return fmt.Sprintf("the seats %d are checked in", e.Seats) }
 
-// Refund commits a refund for some seats of an order, or for all that remain. The tickets are void when it returns; the
-// workers then send the money and release the seats. A repeated request has no effect and sets again. The caller is
-// responsible for authorisation. Errors: ErrNotFound, ErrNoLine, ErrKeyReused, ErrPassedOn, ErrBusy, CheckedInError,
-// IllegalTransition.
+// Refund commits a refund for some seats of an order, or for all seats that are not refunded yet. The tickets are void
+// when it returns; the background workers then send the money and release the seats. A repeated request has no effect,
+// and the "again" result is then true. The caller is responsible for authorisation. Errors: ErrNotFound, ErrNoLine,
+// ErrKeyReused, ErrPassedOn, ErrBusy, CheckedInError, IllegalTransition.
 func (s *Service) Refund(ctx context.Context, req *ledger.RefundRequest) (again bool, err error) {
 	code, err := s.steps.Refund(ctx, req.Order, func() (int32, error) {
 		return s.ledger.RefundDecide(ctx, req, s.config.Now())
@@ -68,7 +68,8 @@ func (s *Service) Refund(ctx context.Context, req *ledger.RefundRequest) (again 
 	return false, ErrBusy
 }
 
-// ownRefundError returns the cause of RefundPassedOn, which the ledger also reports for checked-in seats.
+// ownRefundError returns the error for a buyer's refund that the ledger rejected with RefundPassedOn. The ledger uses
+// that result for both transferred and checked-in tickets, so this method determines which applies.
 func (s *Service) ownRefundError(ctx context.Context, req *ledger.RefundRequest) error {
 	tickets, err := s.Tickets(ctx, req.Order)
 	if err != nil {

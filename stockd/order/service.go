@@ -36,17 +36,19 @@ type Config struct {
 	Pseudonyms contact.Key
 	// OtherPseudonyms are previous keys, and keys that other nodes use during a rotation.
 	OtherPseudonyms []contact.Key
-	// PayFor is the timeout of one payment attempt, after which the provider is queried and the order is paid or expires.
-	// Default 10 minutes: longer ties up seats of abandoned orders, and shorter cuts off slow banks. PayFor and StuckFor
-	// are shortened so that seats are never kept more than five minutes beyond the hold's maximum.
+	// PayFor is the timeout of one payment attempt. When it elapses, the provider is queried and the order is either paid
+	// or expires. The default is 10 minutes: a longer timeout blocks the seats of abandoned orders, and a shorter one cuts
+	// off slow banks. PayFor and StuckFor are shortened so that seats are never kept more than five minutes beyond the
+	// hold's maximum deadline.
 	PayFor time.Duration
 	// Attempts is the maximum number of payment attempts per order. Default 3.
 	Attempts int32
 	// StuckFor is how long an unresponsive provider is polled after an attempt's deadline before the order expires. The
 	// seats stay pinned meanwhile. Default 10 minutes.
 	StuckFor time.Duration
-	// OfferFor is how long replacement seats are held for a buyer who paid late and lost the original seats. The payment
-	// is refunded afterwards. Default 15 minutes: longer gives the buyer more time but withholds the seats from others.
+	// OfferFor is how long replacement seats are held for a buyer who paid late and lost the original seats. If the buyer
+	// has not accepted by then, the payment is refunded. The default is 15 minutes: a longer period gives the buyer more
+	// time but withholds the seats from others.
 	OfferFor time.Duration
 	// Mine reports whether this node's workers handle the orders of a partition. Default: all partitions. It is safe for
 	// two nodes to handle the same order.
@@ -67,7 +69,8 @@ type Config struct {
 	InvoiceEvery time.Duration
 	// Every is the polling interval of the background workers. Default 1 second.
 	Every time.Duration
-	// Admissions holds the check-ins that the nodes share. Default: a memory without peers.
+	// Admissions is the in-memory record of check-ins that the nodes replicate to each other. By default it is local to
+	// this node.
 	Admissions *admission.Memory
 }
 
@@ -123,8 +126,9 @@ const (
 // lateHold is the TTL of a hold for a late payment. It exceeds the time spent searching for seats.
 const lateHold = 10 * time.Minute
 
-// payGrace is how long a payment may outlast its hold's maximum. The manual promises five minutes; the remainder is
-// for the last query to the provider and for releasing the seats.
+// payGrace is how long a payment may continue after its hold's maximum deadline. The manual promises that seats are
+// free again within five minutes of that deadline. payGrace is shorter, to leave time for a last status query to the
+// provider and for releasing the seats.
 const payGrace = 4*time.Minute + 30*time.Second
 
 // Service opens orders, takes payments and issues tickets. It is safe for concurrent use.
@@ -189,7 +193,8 @@ func (s *Service) Start() {
 	}
 }
 
-// startWorker calls work at every interval until ctx is cancelled, and logs its errors with failureMsg.
+// startWorker starts a goroutine that calls the work function once per interval until ctx is cancelled. Errors are
+// logged with failureMsg.
 func (s *Service) startWorker(ctx context.Context, interval time.Duration, failureMsg string,
 	work func(context.Context) error) {
 	s.done.Go(func() {

@@ -103,7 +103,7 @@ type recoveryStore interface {
 	SaleAwaitsAdoption(ctx context.Context, orderID uuid.UUID, seats []int64, event uuid.UUID) (bool, error)
 }
 
-// workflowStore is the part of the ledger from which world implements steps.Ledger.
+// workflowStore is the part of the ledger that stepsWorld uses to implement steps.Ledger.
 type workflowStore interface {
 	CaptureFail(ctx context.Context, id uuid.UUID, payment uuid.UUID, reason string, now time.Time) (bool, error)
 	HoldByID(ctx context.Context, id uuid.UUID) (ledger.HoldRow, []ledger.HoldSeat, error)
@@ -137,7 +137,7 @@ type workflowStore interface {
 		now time.Time) (stock.Outcome, error)
 }
 
-// paymentReader looks up a payment and its event for adoption.
+// paymentReader looks up a payment and its event when a lost sale is recovered.
 type paymentReader interface {
 	EventForTickets(ctx context.Context, id stock.EventID) (db.EventForTicketsRow, error)
 	OrderGet(ctx context.Context, id uuid.UUID) (ledger.Order, error)

@@ -12,8 +12,9 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// sweepBatch is the number of orders per sweep query. followGrace is how long the sweep leaves a paid order to the node
-// that committed the payment. The outbox metrics are updated every countRounds sweeps.
+// sweepBatch is the number of orders per sweep query. followGrace is how long the sweep waits before it fulfils a paid
+// order, so that the node that committed the payment can do so first. The outbox metrics are updated every countRounds
+// sweeps.
 const (
 	sweepBatch  = 256
 	followGrace = 2 * time.Second
@@ -79,7 +80,8 @@ func (s *Service) sweepPaid(ctx context.Context) error {
 	return nil
 }
 
-// forEachLocal calls do, with bounded concurrency, for each of the orders that this node handles.
+// forEachLocal calls a function, with bounded concurrency, for each of the given orders that this node is responsible
+// for.
 func (s *Service) forEachLocal(ctx context.Context, ids []uuid.UUID, do func(context.Context, uuid.UUID) error) error {
 	var g group
 	for _, id := range ids {
@@ -129,8 +131,8 @@ func (s *Service) massRefund(ctx context.Context, mass uuid.UUID) error {
 	return nil
 }
 
-// The retention job's interval, rows per kind and batch, and batches per run. The limits keep a large backlog from
-// slowing down sales.
+// Settings of the data retention job: its interval, the rows of each kind that one batch removes, and the batches per
+// run. The limits keep a large backlog from slowing down sales.
 const (
 	retainEvery = time.Minute
 	retainMax   = 500

@@ -18,7 +18,8 @@ import (
 // ErrToken means that a token is invalid or belongs to another object. It deliberately does not reveal which.
 var ErrToken = errors.New("invalid token")
 
-// tokenPrefix consists of the format version and a former key ID that is now constant.
+// tokenPrefix starts every token. It consists of the format version and a field that used to be a key ID and is now
+// constant.
 const tokenPrefix = "sh1.1."
 
 // Token purposes. The purpose is signed, so that a hold's token cannot be used for an order.
@@ -82,7 +83,8 @@ func encodeSigned(payload, mac []byte) string {
 	return base64.RawURLEncoding.EncodeToString(payload) + "." + base64.RawURLEncoding.EncodeToString(mac)
 }
 
-// open decodes prefix followed by the output of encodeSigned, and reports whether any key verifies the MAC.
+// open decodes a token that consists of the given prefix followed by the output of encodeSigned. It returns the payload
+// and reports whether any key verifies the MAC.
 func (t *Tokens) open(prefix, text string, size int, mac func(*tokenKey, []byte) []byte) (payload []byte, ok bool) {
 	rest, ours := strings.CutPrefix(text, prefix)
 	first, second, _ := strings.Cut(rest, ".")

@@ -14,7 +14,8 @@ type BoundToken struct {
 	Until time.Time
 }
 
-// Bind returns a signed bound token. It has the format of a link, and a bound order token can be used as one.
+// Bind returns a signed token that is bound to an API key. The token has the same format as an order link, so a bound
+// order token can also be used as a link.
 func (t *Tokens) Bind(purpose string, b BoundToken) string {
 	payload := append(appendSeconds(b.ID[:], b.Until), b.Key[:]...)
 	return linkPrefix + encodeSigned(payload, boundMAC(t.keys[0], purpose, payload))

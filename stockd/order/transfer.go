@@ -41,8 +41,8 @@ func offerCode(key ed25519.PrivateKey, offer uuid.UUID) string {
 	return offerEncoding.EncodeToString(mac.Sum(nil)[:offerCodeBytes])[:offerCodeChars]
 }
 
-// OfferCode returns the code of an offer whose stored hash is hash, or "" if no key produces it. Show it only to
-// callers with access to the ticket.
+// OfferCode recomputes the code of a transfer offer and checks it against the offer's stored hash. It returns "" if no
+// signing key produces a matching code. Show the code only to callers with access to the ticket.
 func (s *Service) OfferCode(offer uuid.UUID, hash []byte) string {
 	for _, key := range slices.Concat(s.config.TicketKeys, s.config.WithdrawnKeys) {
 		code := offerCode(key, offer)
@@ -63,8 +63,8 @@ func normalizeCode(text string) string {
 	}, strings.ToUpper(strings.TrimSpace(text)))
 }
 
-// OfferTicket creates a transfer offer that is valid until expires or the event's transfer deadline. again reports that
-// the request is a replay. Errors: TicketRefused, ErrNotFound.
+// OfferTicket creates a transfer offer. The offer ends at the given expiry or at the event's transfer deadline,
+// whichever is earlier. The "again" result is true if the request is a replay. Errors: TicketRefused, ErrNotFound.
 func (s *Service) OfferTicket(ctx context.Context, ticket, request uuid.UUID,
 	expires time.Time) (o Offer, again bool, err error) {
 	id := deriveID("ticket.offer", ticket, request)
@@ -79,7 +79,7 @@ func (s *Service) OfferTicket(ctx context.Context, ticket, request uuid.UUID,
 		State: found.State, ExpiresAt: found.ExpiresAt}}, again, err
 }
 
-// CancelOffer withdraws a transfer offer. again reports that it had already ended.
+// CancelOffer withdraws a transfer offer. The "again" result is true if the offer had already ended.
 func (s *Service) CancelOffer(ctx context.Context, ticket, offer uuid.UUID) (again bool, err error) {
 	return changeResult(s.ledger.TicketOfferCancel(ctx, ticket, offer, s.config.Now()))
 }
@@ -113,9 +113,10 @@ func (s *Service) offerByCode(ctx context.Context, code string) (ledger.TicketOf
 	return offer, err
 }
 
-// AcceptOffer completes a transfer: it voids the old ticket and issues a new one to account, which is "" if the site
-// has no accounts and is stored as a pseudonym. request identifies the recipient and the request; a retry returns the
-// same ticket. Errors: ErrNotFound for an unknown code, TicketRefused if the offer can no longer be accepted.
+// AcceptOffer completes a transfer: it voids the old ticket and issues a new one to the recipient's account. The
+// account is stored as a pseudonym, and is "" if the site has no accounts. The request parameter is an idempotency key
+// that also identifies the recipient; a retry returns the same ticket. Errors: ErrNotFound for an unknown code,
+// TicketRefused if the offer can no longer be accepted.
 func (s *Service) AcceptOffer(ctx context.Context, code, account string,
 	request uuid.UUID) (t ledger.Ticket, again bool, err error) {
 	offer, err := s.offerByCode(ctx, code)

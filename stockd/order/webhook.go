@@ -50,8 +50,9 @@ func (s *Service) Webhook(ctx context.Context, provider string, body []byte, hea
 	return nil
 }
 
-// resolveRef replaces m.Ref with the ledger's reference for the payment, stores any alias, and reports whether the
-// payment is known. It skips the lookup and returns false if the message has no payment ID or alias and is not Shared.
+// resolveRef replaces m.Ref with the ledger's reference for the payment, stores any alias (m.Also), and reports whether
+// the ledger knows the payment. If none of m.Payment, m.Also and m.Shared is set, it skips the lookup and returns
+// false.
 func (s *Service) resolveRef(ctx context.Context, provider string, m *Message) (known bool, err error) {
 	if m.Payment == uuid.Nil && m.Also == "" && !m.Shared {
 		return false, nil
@@ -89,7 +90,8 @@ func (s *Service) applyEvent(ctx context.Context, fact ledger.PaymentFact) (ledg
 	return v, nil
 }
 
-// handleVerdict starts the work that follows from a committed verdict, and logs those that need attention.
+// handleVerdict starts the follow-up work for the outcome of a committed payment event, and logs outcomes that need an
+// operator's attention.
 func (s *Service) handleVerdict(ctx context.Context, fact *ledger.PaymentFact, v ledger.FactVerdict) {
 	switch v.Code {
 	case steps.FactNotPinned, steps.FactNotPaying, steps.FactOther, steps.FactOrphan,

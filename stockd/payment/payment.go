@@ -23,7 +23,7 @@ type Settings interface {
 	On() bool
 	// Defaults fills in unset settings.
 	Defaults(n Node)
-	// Check calls bad for each invalid setting and each missing required secret.
+	// Check validates the settings. It calls the bad callback for each invalid setting and each missing required secret.
 	Check(s Secrets, bad func(setting, format string, args ...any))
 	// Open creates the provider from settings that have passed Check. It makes no network requests.
 	Open(n Node, s Secrets) (order.Provider, error)
@@ -66,7 +66,7 @@ type Live interface {
 
 // RefundLimited is a provider with payment methods that accept refunds only for a limited time.
 type RefundLimited interface {
-	// RefundWindow returns that time, counted from the payment, or 0 if it is not known.
+	// RefundWindow returns how long after a payment a refund is accepted, or 0 if that is not known.
 	RefundWindow() time.Duration
 }
 

@@ -28,8 +28,9 @@ func Signature(secret, body []byte, now time.Time) string {
 	return fmt.Sprintf("t=%s,v1=%x", at, sign(secret, at, body))
 }
 
-// parseSignature parses a signature header. at is the timestamp verbatim, because the MAC covers that string. The
-// header has one v1 entry per secret of the sender; other schemes are ignored.
+// parseSignature parses a signature header. It returns the timestamp both as a number and as the original string,
+// because the MAC covers the string. The header has one v1 entry for each of the sender's secrets; other schemes are
+// ignored.
 func parseSignature(name, text string) (at string, unix int64, macs [][]byte, err error) {
 	if len(text) > headerMax {
 		return "", 0, nil, fmt.Errorf("%w: %s has more than %d bytes", order.ErrSignature, name, headerMax)

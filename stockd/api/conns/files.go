@@ -5,8 +5,8 @@ import "fmt"
 // reservedFiles is the number of file descriptors reserved for internal connections, Postgres, gossip and logs.
 const reservedFiles = 3000
 
-// Within returns wanted, reduced if necessary to fit the limit of open files. If it reduces the number, it also returns
-// a warning to log. A files value of 0 means that the limit is unknown.
+// Within returns the wanted number of connections, reduced if necessary to fit the open file limit given in the files
+// parameter (0 if unknown). If it reduces the number, it also returns a warning to log.
 func Within(wanted int, files uint64) (n int, warning string) {
 	if files == 0 || uint64(wanted)+reservedFiles <= files {
 		return wanted, ""

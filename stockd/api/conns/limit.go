@@ -46,8 +46,8 @@ type conn struct {
 	closed bool
 }
 
-// New returns a Limit of maxOpen connections, which must be at least 1, and sets server.ConnState. The metrics have
-// name as their listener label. reg may be nil.
+// New returns a Limit of maxOpen connections, which must be at least 1, and sets server.ConnState. The name parameter
+// is the value of the metrics' "listener" label. reg may be nil.
 func New(maxOpen int, server *http.Server, name string, reg prometheus.Registerer) *Limit {
 	l := &Limit{maxOpen: maxOpen, busyResponse: overloadResponse(), now: time.Now,
 		rejecting: make(chan struct{}, maxRejecting)}
@@ -73,7 +73,8 @@ func New(maxOpen int, server *http.Server, name string, reg prometheus.Registere
 	return l
 }
 
-// Listen wraps inner with the limit. Only the server that was given to New may serve it.
+// Listen wraps a listener so that it enforces the connection limit. Only the server that was passed to New may serve
+// the returned listener.
 func (l *Limit) Listen(inner net.Listener) net.Listener { return &listener{inner, l} }
 
 type listener struct {
@@ -132,7 +133,7 @@ func (l *Limit) oldestIdle() (found *conn) {
 	return found
 }
 
-// markIdle makes c eligible for eviction after grace. l.mu must be held.
+// markIdle marks c as idle, so that it can be evicted once the grace period has passed. l.mu must be held.
 func (l *Limit) markIdle(c *conn, kind int, grace time.Duration) {
 	if !c.closed && c.entry == nil {
 		c.kind, c.since = kind, l.now().Add(grace)

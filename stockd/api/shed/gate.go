@@ -27,19 +27,19 @@ func (r Reason) String() string { return reasonNames[r] }
 // Reasons returns all reasons for rejection.
 func Reasons() []Reason { return []Reason{Share, Full, Age, Gone} }
 
-// Ticket represents a queued or running request.
+// Ticket is the handle of a request that is queued or running in a Gate.
 type Ticket struct {
 	class   Class
 	arrived time.Duration
 	ready   chan struct{} // closed at the decision; nil if admitted immediately
-	// The remaining fields are guarded by Gate.mu. decided is final once ready is closed.
+	// The remaining fields are guarded by Gate.mu. The decided field is final once the ready channel is closed.
 	waiting bool
 	decided Reason
 	left    bool
 }
 
-// Gate admits, queues or rejects requests. It is safe for concurrent use. Its methods take the current time as the
-// duration since a fixed origin on a monotonic clock.
+// Gate is a load shedder: it admits, queues or rejects requests. It is safe for concurrent use. Its methods take the
+// current time as the duration since a fixed origin on a monotonic clock.
 type Gate struct {
 	config Config
 
@@ -70,7 +70,8 @@ func poolOf(c Class) int {
 type pool struct {
 	slots, busy int
 	lowest, top Class // range of the classes that use the pool
-	// minAge is the lowest age of the oldest waiting request in this interval. It is valid only if seen is true.
+	// minAge is the minimum queueing delay (age of the oldest waiting request) sampled in this interval. It is valid only
+	// if the seen field is true.
 	minAge time.Duration
 	seen   bool
 	// prevMinAge is the previous interval's minAge, and belowTarget is true if it did not exceed Config.Target.
@@ -93,8 +94,9 @@ func New(config Config) (*Gate, error) {
 	return g, nil
 }
 
-// Enter requests a slot. If it returns Admitted, the request either has a slot or is queued (see [Ticket.Ready]), and
-// the caller must call Leave. Any other reason is a rejection, and the ticket is nil.
+// Enter requests a concurrency slot for a request of priority class c. If it returns Admitted, the request either has a
+// slot or is queued (see [Ticket.Ready]), and the caller must call Leave. Any other reason is a rejection, and the
+// ticket is nil.
 func (g *Gate) Enter(c Class, now time.Duration) (*Ticket, Reason) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -124,8 +126,8 @@ func (t *Ticket) Ready() <-chan struct{} { return t.ready }
 // Decided returns Admitted or the reason for rejection. It is valid after Ready's channel is closed or GiveUp returns.
 func (t *Ticket) Decided() Reason { return t.decided }
 
-// GiveUp removes a queued request with the reason Age or Gone. It returns the final decision, which is Admitted if the
-// request has just received a slot.
+// GiveUp removes a request from the queue because it timed out (reason Age) or its client disconnected (reason Gone).
+// It returns the final decision, which is Admitted if the request has just received a slot.
 func (g *Gate) GiveUp(t *Ticket, reason Reason, now time.Duration) Reason {
 	g.mu.Lock()
 	defer g.mu.Unlock()

@@ -1,6 +1,7 @@
 package shed
 
-// queue is a FIFO of a class's waiting requests. Abandoned requests are removed lazily, by first or compact.
+// queue is a FIFO of the waiting requests of one priority class. Abandoned requests are removed lazily, by the methods
+// first and compact.
 type queue struct {
 	list    []*Ticket
 	waiting int // entries of list that are still waiting

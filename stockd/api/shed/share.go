@@ -31,7 +31,7 @@ func (s *share) take() bool {
 	return true
 }
 
-// advance sets the gate's time and adjusts the shares once for each elapsed interval. Time never moves backwards.
+// advance sets the gate's time and calls adjustShares once for each elapsed interval. Time never moves backwards.
 func (g *Gate) advance(now time.Duration) {
 	g.now = max(g.now, now)
 	passed := int((g.now - g.intervalStart) / g.config.Interval)
@@ -43,7 +43,7 @@ func (g *Gate) advance(now time.Duration) {
 	}
 }
 
-// adjustShares adjusts the shares at the end of an interval.
+// adjustShares updates the admitted fraction of each priority class at the end of an interval.
 func (g *Gate) adjustShares() {
 	standing := [pools]time.Duration{}
 	for i := range g.pools {
@@ -68,7 +68,8 @@ func (g *Gate) adjustShares() {
 	}
 }
 
-// cutLowest reduces the share of the lowest class with significant traffic. Cutting a rare class would not help.
+// cutLowest reduces the admitted fraction of the lowest priority class that has significant traffic. Shedding a class
+// with few requests would not relieve the overload.
 func (g *Gate) cutLowest(age time.Duration) {
 	total := 0
 	for c := range g.share {
@@ -91,7 +92,7 @@ func (g *Gate) cutShare(c Class, age time.Duration) {
 	g.share[c].fraction = max(minShares[c], g.share[c].fraction*by)
 }
 
-// restore raises the share of the highest class that was cut.
+// restore raises the admitted fraction of the highest priority class that is currently being shed.
 func (g *Gate) restore() {
 	for c := Operate - 1; c >= Browse; c-- {
 		if s := &g.share[c]; s.fraction < 1 {

@@ -16,12 +16,13 @@ import (
 // longest cookie lifetime that browsers allow.
 const DefaultKeepAccess = 400 * 24 * time.Hour
 
-// AccessExpiry returns the time at which the tokens of an event's orders and tickets expire. It moves with the event,
-// because the tokens carry no expiry of their own.
+// AccessExpiry returns the time at which the tokens of an event's orders and tickets expire. The tokens carry no expiry
+// of their own, so postponing the event extends them.
 func (s *Shared) AccessExpiry(ev *Event) time.Time { return ev.TicketsExpireAt().Add(s.KeepAccess) }
 
-// checkOrderToken verifies an order token or an order link. After AccessExpiry, only a new link opens the order. It
-// does not read the ledger, so the caller must pass a bound token to CheckCredential.
+// checkOrderToken verifies an order token or an order link. After AccessExpiry, only a newly issued link gives access
+// to the order. checkOrderToken does not read the ledger, so if the token is bound to an API key, the caller must also
+// call CheckCredential.
 func (s *Shared) checkOrderToken(text string, id uuid.UUID) error {
 	err := s.Tokens.Check(order.PurposeOrder, text, id)
 	if err == nil || s.IsBoundToken(order.PurposeOrder, text, id) {
@@ -55,8 +56,8 @@ func (s *Shared) IsValidToken(ctx context.Context, purpose, text string, id uuid
 // NewLinkAdvice is appended to errors about an expired order token or link.
 const NewLinkAdvice = "Ask whoever sold the tickets for a new link to the order."
 
-// RenewOrderToken returns the token for future requests about an order, and its expiry. sent is the token or link of
-// the current request.
+// RenewOrderToken returns the token for future requests about an order, and its expiry. The sent parameter is the token
+// or link of the current request.
 func (s *Shared) RenewOrderToken(ev *Event, id uuid.UUID, sent string) (token string, until time.Time) {
 	ends := s.AccessExpiry(ev)
 	if b, ok := s.Tokens.OpenBound(order.PurposeOrder, sent); ok && b.ID == id {
@@ -82,7 +83,7 @@ func (s *Shared) RequireAccess(r *http.Request, ev *Event, order uuid.UUID) erro
 	return s.CheckAccessExpiry(ev, until)
 }
 
-// CheckAccessExpiry returns a problem if until, the end of access to an order, has passed.
+// CheckAccessExpiry returns a problem if access to an order has expired. The until parameter is the expiry time.
 func (s *Shared) CheckAccessExpiry(ev *Event, until time.Time) error {
 	if s.Now().Before(until) {
 		return nil

@@ -16,8 +16,8 @@ import (
 	"ticketrush/stockd/internal/rest/problem"
 )
 
-// HashID derives a UUID by hashing parts, for data that must not be stored or is not a UUID. Each use has its own
-// domain, so that equal inputs do not collide.
+// HashID derives a UUID by hashing the given parts. It is used for data that must not be stored in clear or is not a
+// UUID. Each use passes its own domain string (domain separation), so that equal inputs yield different IDs.
 func HashID(domain string, parts ...[]byte) uuid.UUID {
 	h := sha256.New()
 	h.Write([]byte("ticketrush/api/v1/" + domain))
@@ -80,7 +80,7 @@ func (s *Shared) RequireLivePass(r *http.Request, room string) (pass.Token, erro
 }
 
 // isPassLive reports whether a verified pass has been neither released nor revoked. If an edge has signed the request
-// for the pass's visitor, that edge has just checked it. Otherwise isPassLive queries the room's owner.
+// for the pass's visitor, the edge has just checked this. Otherwise isPassLive queries the node that owns the room.
 func (s *Shared) isPassLive(r *http.Request, room string, token *pass.Token) bool {
 	if r.Header.Get("X-Wr-Tid") == hex.EncodeToString(token.Tid[:]) && pass.Vouched(s.InternalKey, r.Header, s.Now()) {
 		return true

@@ -16,8 +16,8 @@ const (
 	BodyTimeout   = 10 * time.Second // for reading a body
 	uploadTimeout = 2 * time.Minute  // for reading an authenticated upload, such as a chart
 	// SmallBodySize is the largest body that is read without a concurrency limit; a hold request has a few hundred bytes.
-	// MaxLargeBodies limits concurrent reads of larger bodies, up to BodyMax. So 50,000 connections with small bodies use
-	// 400 MB, and all larger bodies together 16 MB.
+	// MaxLargeBodies limits concurrent reads of larger bodies, which can have up to BodyMax bytes. As a result, 50,000
+	// connections with small bodies use 400 MB, and all larger bodies together use 16 MB.
 	SmallBodySize  = 8 << 10
 	MaxLargeBodies = 256
 )

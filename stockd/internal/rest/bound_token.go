@@ -50,7 +50,7 @@ func (s *Shared) TicketCredential(r *http.Request, key *Key, t *ledger.Ticket) C
 	return s.OrderCredential(r, key, t.OrderID)
 }
 
-// KeyID returns the API key behind the credential, or NilID for a buyer.
+// KeyID returns the ID of the API key that the credential uses or is bound to, or NilID for a buyer's credential.
 func (c Credential) KeyID() uuid.UUID {
 	switch {
 	case c.Key != nil:
@@ -61,13 +61,14 @@ func (c Credential) KeyID() uuid.UUID {
 	return NilID
 }
 
-// BindsToKey reports whether tokens, links and offers issued to c become invalid when its API key does.
+// BindsToKey reports whether the tokens, links and offers issued to c are bound to its API key, so that they become
+// invalid when the key expires or is revoked.
 func (s *Shared) BindsToKey(c Credential) bool {
 	return c.KeyID() != NilID && !c.Buyer && s.Access != nil
 }
 
-// IssueToken returns a token for the holder of c, and its expiry. If c binds to a key, the token expires no later than
-// that key or c's own bound token.
+// IssueToken returns a token for the holder of c, and its expiry. If the token is bound to an API key (see BindsToKey),
+// it expires no later than that key, or than the bound token with which c was authenticated.
 func (s *Shared) IssueToken(c Credential, purpose string, id uuid.UUID, until time.Time) (string, time.Time) {
 	switch {
 	case !s.BindsToKey(c):
@@ -106,7 +107,7 @@ func (s *Shared) validKey(ctx context.Context, id uuid.UUID) (*Key, error) {
 	return (*Key)(&key), nil
 }
 
-// CheckCredential returns an error if the credential is a bound token that is no longer valid.
+// CheckCredential returns an error if the credential is a token bound to an API key and is no longer valid.
 func (s *Shared) CheckCredential(ctx context.Context, c Credential) error {
 	if c.bound == nil {
 		return nil
@@ -123,7 +124,8 @@ func (s *Shared) CheckCredential(ctx context.Context, c Credential) error {
 	return nil
 }
 
-// IsBoundToken reports whether text is a bound token of a hold, order or ticket. It checks the signature only.
+// IsBoundToken reports whether text is a hold, order or ticket token that is bound to an API key. It checks only the
+// signature.
 func (s *Shared) IsBoundToken(purpose, text string, id uuid.UUID) bool {
 	b, ok := s.Tokens.OpenBound(purpose, text)
 	return ok && b.ID == id
@@ -149,8 +151,8 @@ func (s *Shared) RecordOrigin(ctx context.Context, id, key uuid.UUID) error {
 	return s.Access.KeyOriginInsert(ctx, id, key)
 }
 
-// EffectiveCredential returns a buyer's credential if c acts for the buyer or its API key opened the order, and c
-// otherwise.
+// EffectiveCredential returns a buyer's credential if c acts for the buyer, or if the API key of c opened the order.
+// Otherwise it returns c unchanged.
 func (s *Shared) EffectiveCredential(ctx context.Context, c Credential, id uuid.UUID) (Credential, error) {
 	if !s.BindsToKey(c) {
 		return Credential{}, nil
@@ -162,7 +164,7 @@ func (s *Shared) EffectiveCredential(ctx context.Context, c Credential, id uuid.
 	return c, err
 }
 
-// AuditStaff writes an audit entry if an API key is behind the credential.
+// AuditStaff writes an audit log entry if the credential is an API key or a token bound to one.
 func (s *Shared) AuditStaff(r *http.Request, c Credential, action, subject, detail string) {
 	switch {
 	case c.Key != nil:
@@ -180,13 +182,13 @@ func (s *Shared) AuditStaff(r *http.Request, c Credential, action, subject, deta
 	}
 }
 
-// newReadAuditLimit returns the rate limiter for identical audit entries about reads. It is needed because pages poll
-// and the audit log is append-only.
+// newReadAuditLimit returns the rate limiter that suppresses repeated audit log entries for the same read. Without it,
+// pages that poll would flood the append-only audit log.
 func newReadAuditLimit() *RateLimiter {
 	return NewBurstLimiter(1.0/600, 20)
 }
 
-// AuditRead is AuditStaff for a read of tickets or links.
+// AuditRead is like AuditStaff, but for reads of tickets or links. Identical entries are rate limited.
 func (s *Shared) AuditRead(r *http.Request, c Credential, action, subject, detail string) {
 	if c.KeyID() == NilID {
 		return

@@ -15,7 +15,7 @@ func NewCountsDoc(c stock.Counts) CountsDoc {
 	return CountsDoc{c.Capacity, c.Free, c.Held + c.Paying, c.Sold}
 }
 
-// Add adds o to c.
+// Add adds each of the counts in o to the corresponding count in c.
 func (c *CountsDoc) Add(o CountsDoc) {
 	c.Capacity, c.Free, c.Held, c.Sold = c.Capacity+o.Capacity, c.Free+o.Free, c.Held+o.Held, c.Sold+o.Sold
 }

@@ -28,7 +28,7 @@ const (
 	depthMax     = 16
 )
 
-// ReadBody reads a request body of at most limit bytes and checks that its media type is one of types. A body that
+// ReadBody reads a request body of at most limit bytes and checks that it has one of the given media types. A body that
 // BufferBody has buffered can be read repeatedly.
 func ReadBody(w http.ResponseWriter, r *http.Request, limit int64,
 	types ...string) (body []byte, contentType string, err error) {
@@ -63,8 +63,8 @@ func ReadBody(w http.ResponseWriter, r *http.Request, limit int64,
 			strings.Join(types, ", "))
 }
 
-// DecodeBody decodes a JSON request body into to, which must be a pointer to a struct. If optional is true, an empty
-// body is accepted and leaves to unchanged.
+// DecodeBody decodes a JSON request body into the struct that the "to" parameter points to. If the body is optional, an
+// empty body is accepted and leaves the struct unchanged.
 func DecodeBody(w http.ResponseWriter, r *http.Request, to any, optional bool) error {
 	body, _, err := ReadBody(w, r, BodyMax, "application/json")
 	if err != nil {
@@ -79,9 +79,9 @@ func DecodeBody(w http.ResponseWriter, r *http.Request, to any, optional bool) e
 	return DecodeJSON(body, to)
 }
 
-// DecodeJSON decodes body into to. Unlike encoding/json, it rejects unknown and duplicate fields and matches names
-// case-sensitively. Its errors identify each invalid field by a JSON pointer. After an *InvalidTextError, to is fully
-// decoded; after any other error its contents are undefined.
+// DecodeJSON decodes body into the value that the "to" parameter points to. Unlike encoding/json, it rejects unknown
+// and duplicate fields and matches names case-sensitively. Its errors identify each invalid field by a JSON pointer.
+// After an *InvalidTextError, the value is fully decoded; after any other error its contents are undefined.
 func DecodeJSON(body []byte, to any) error {
 	if err := checkShape(body); err != nil {
 		return err
@@ -182,8 +182,8 @@ func unquoted(token []byte) (text string) {
 	return text
 }
 
-// value checks the JSON value that starts with token against t. A nil t accepts any value, which is how the contents of
-// an unknown field are skipped.
+// value checks that the JSON value starting at the given token fits the Go type t. A nil type accepts any value; this
+// is used to skip the contents of an unknown field.
 func (c *checker) value(token []byte, t reflect.Type, pointer string, depth int) error {
 	if depth > depthMax {
 		return depthProblem()

@@ -12,20 +12,21 @@ import (
 
 var optionalTimeType = reflect.TypeFor[OptionalTime]()
 
-// VenueBody is a target of DecodeJSON whose times may also be local times at the venue, such as "2027-07-24 20:00".
+// VenueBody wraps a target of DecodeJSON so that times in the body may also be given in the venue's local time, such as
+// "2027-07-24 20:00".
 type VenueBody struct {
 	To   any
 	Zone string // the event's time zone; a time_zone field in the body overrides it
 }
 
-// localTime locates a JSON string that holds a time without a UTC offset. The token is size bytes long, and is followed
-// by rest bytes of the body.
+// localTime locates a JSON string that holds a time without a UTC offset. The size field is the length of the string
+// token, and the rest field is the number of bytes that follow it in the body.
 type localTime struct {
 	text, pointer string
 	size, rest    int
 }
 
-// decode rewrites the local times of a body in RFC 3339, and then decodes it.
+// decode converts the local times in a body to RFC 3339 timestamps, and then decodes the body.
 func (v VenueBody) decode(body []byte) error {
 	var named struct {
 		Zone string `json:"time_zone"`
@@ -56,7 +57,7 @@ func (v VenueBody) decode(body []byte) error {
 // OptionalTime is a time in a request body. The empty string clears the stored value.
 type OptionalTime string
 
-// Or parses the time, or returns old if the field was omitted. It adds a parse error to f.
+// Or parses the time, or returns the old value if the field was omitted. If parsing fails, it adds a field error to f.
 func (t *OptionalTime) Or(old time.Time, pointer string, f *problem.FieldErrors) time.Time {
 	if t == nil {
 		return old

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// requestTimeout limits the duration of a detached request.
+// requestTimeout limits how long a request runs with the context from DetachContext.
 const requestTimeout = 30 * time.Second
 
 // DetachContext returns a context that is not cancelled when the client disconnects, and expires after requestTimeout.

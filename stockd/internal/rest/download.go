@@ -12,15 +12,15 @@ var exportTypes = map[string]string{
 	"xlsx": "application/vnd.openxmlformats-officedocument.spreadsheetml.sheet",
 }
 
-// Download writes an attachment. It sends the header with the first bytes, so that an earlier error can still become a
-// problem document.
+// Download writes a file download as an HTTP response. It delays the response header until the first write, so that an
+// error before then can still be sent as a problem document.
 type Download struct {
 	w            http.ResponseWriter
 	kind, format string
 	started      bool
 }
 
-// NewDownload returns a writer for the attachment kind.format.
+// NewDownload returns a writer for a download with the file name "<kind>.<format>".
 func NewDownload(w http.ResponseWriter, kind, format string) *Download {
 	return &Download{w: w, kind: kind, format: format}
 }

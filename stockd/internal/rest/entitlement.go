@@ -28,9 +28,9 @@ func (s *Shared) Entitlement(r *http.Request, ev *Event) (e Entitlement, err err
 	return e, err
 }
 
-// Restrict narrows the entitlement to the named allocation; an empty name leaves it unchanged. pointer identifies the
-// request field in errors. An API key may select any allocation that is on sale. Errors for other callers do not reveal
-// which allocations exist.
+// Restrict narrows the entitlement to the named allocation; an empty name leaves it unchanged. Errors refer to the
+// request field at the given JSON pointer. An API key may select any allocation that is on sale. Errors for other
+// callers do not reveal which allocations exist.
 func (e Entitlement) Restrict(ev *Event, name, pointer string, key *Key) (Entitlement, error) {
 	if name == "" {
 		return e, nil

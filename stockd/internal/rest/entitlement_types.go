@@ -20,7 +20,8 @@ func (e Entitlement) FilterTypes(ev *Event, key *Key) *Event {
 	return ev.WithoutTypes(ev.HiddenTypes())
 }
 
-// ApplyPresale returns the event without its opening time if the caller has a presale code.
+// ApplyPresale returns the event with its sale opening time cleared if the caller has a presale code, so that the
+// caller can buy early.
 func (e Entitlement) ApplyPresale(ev *Event) *Event {
 	if e.Code != nil && e.Code.Terms.Presale && ev.State != StateDraft {
 		ev = new(*ev)

@@ -61,8 +61,8 @@ func (s *Shared) EventByName(name string) (*Event, bool) {
 	return (*Event)(e), ok
 }
 
-// PrimarySegment returns the segment with a number or, for an area, its primary segment. It returns nil if there is
-// none.
+// PrimarySegment returns the segment with the given number. If that segment is a shard of an area, it returns the
+// area's primary segment instead. It returns nil for an unknown number.
 func (ev *Event) PrimarySegment(no stock.SegmentNo) *node.Segment {
 	if seg := ev.NodeEvent().Segment(no); seg != nil {
 		return ev.NodeEvent().Segment(seg.Home)
@@ -93,7 +93,8 @@ func (ev *Event) SegmentSize(seg *node.Segment) (capacity, unsold int32) {
 	return capacity, unsold
 }
 
-// SeatLabel returns the name of a seat, or the area and number of a unit.
+// SeatLabel returns the display name of a seat. For a general admission unit, it returns the area and the unit's
+// number.
 func (ev *Event) SeatLabel(id stock.SeatID) string {
 	seg := ev.PrimarySegment(id.Segment())
 	if seg == nil {
@@ -105,8 +106,8 @@ func (ev *Event) SeatLabel(id stock.SeatID) string {
 	return ev.NodeEvent().Label(id)
 }
 
-// Unit returns the number of a unit within its area. Each segment of an area numbers its units independently, so Unit
-// interleaves them to make the numbers unique.
+// Unit returns the number of a general admission unit within its area. Each segment of an area numbers its units
+// independently, so Unit interleaves the segments' numbers to make them unique.
 func Unit(seg *node.Segment, id stock.SeatID) int32 {
 	k := int32(len(seg.Shares))
 	if k == 0 {
@@ -138,7 +139,7 @@ func (ev *Event) TypeIndex(name string) (int16, bool) {
 	return int16(i), i >= 0
 }
 
-// NameAt returns names[i], or i in decimal if it is out of range.
+// NameAt returns names[i], or the index as a decimal string if it is out of range.
 func NameAt(names []string, i int16) string {
 	if i >= 0 && int(i) < len(names) {
 		return names[i]

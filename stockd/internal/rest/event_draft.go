@@ -11,8 +11,8 @@ import (
 	"ticketrush/stockd/order"
 )
 
-// EventForHolder is like Event, but also returns a draft to the holder of one of its orders, tickets or ticket offers.
-// Guests can have tickets before the event is announced.
+// EventForHolder is like Event, but also returns an unannounced draft event if the caller holds one of its orders,
+// tickets or ticket offers. Guests can have tickets before the event is announced.
 func (s *Shared) EventForHolder(r *http.Request) (*Event, error) {
 	if ev, ok := s.EventByName(r.PathValue("ev")); ok && !ev.Announced() {
 		if holds, err := s.holdsTicket(r, ev); holds || err != nil {

@@ -35,8 +35,8 @@ func (ev *Event) HiddenTypes() uint32 {
 	return ev.TypesWithAccess(node.AccessCode, node.AccessKey, node.AccessNobody)
 }
 
-// WithoutTypes returns a copy of the event without the ticket types in the mask hidden and their prices. It blanks
-// their names instead of removing them, so that the other types keep their indexes.
+// WithoutTypes returns a copy of the event that omits the ticket types in the given bit mask, and their prices. It
+// blanks the names of those types instead of removing them, so that the other types keep their indexes.
 func (ev *Event) WithoutTypes(hidden uint32) *Event {
 	seen := *ev
 	seen.TypeAccess, seen.Types = nil, slices.Clone(ev.Types)

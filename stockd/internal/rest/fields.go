@@ -8,7 +8,7 @@ import (
 	"ticketrush/stockd/node"
 )
 
-// ValueOr returns *p, or otherwise if p is nil.
+// ValueOr returns *p, or the given default if p is nil.
 func ValueOr[T any](p *T, otherwise T) T {
 	if p == nil {
 		return otherwise
@@ -16,7 +16,8 @@ func ValueOr[T any](p *T, otherwise T) T {
 	return *p
 }
 
-// CheckLength returns the text in NFC. It adds an error to f unless the text has lo to hi characters.
+// CheckLength returns the text in Unicode normalization form NFC. It adds an error to f unless the length in characters
+// is in the range [lo, hi].
 func (t Text) CheckLength(pointer string, lo, hi int, f *problem.FieldErrors) string {
 	if n := t.Length(); n < lo || n > hi {
 		f.Add(pointer, "Must have %d to %d characters.", lo, hi)
@@ -30,8 +31,8 @@ func IsSlug(text string) bool { return slugPattern.MatchString(text) }
 // OperatorSeries is the invoice series of events without an organiser. Other series have their organiser's name.
 const OperatorSeries = "house"
 
-// CheckOrganiser rejects a new organiser that would share the operator's invoice series and its issuer. An organiser
-// that already has the name keeps it.
+// CheckOrganiser rejects OperatorSeries as the name of a new organiser, who would otherwise share the operator's
+// invoice series and issuer details. An existing organiser with that name may keep it.
 func (s *Shared) CheckOrganiser(by Key, name string, f *problem.FieldErrors) {
 	if name == OperatorSeries && by.Organiser != name &&
 		!slices.ContainsFunc(s.Node.Catalog().Events(), func(e *node.Event) bool { return e.Organiser == name }) {

@@ -10,7 +10,8 @@ import (
 
 // haltSource is optionally implemented by a Node that can report whether the ledger is halted.
 type haltSource interface {
-	// LedgerHalt returns the halt that the node last read, or nil. It can be one session renewal behind.
+	// LedgerHalt returns the halt that the node last read, or nil. The node reads it when it renews its session, so the
+	// result can be out of date by one renewal interval.
 	LedgerHalt() *ledger.Halt
 	// Halted queries the ledger for its current state.
 	Halted(ctx context.Context) (bool, error)
@@ -24,8 +25,8 @@ func (s *Shared) CheckHalt() error {
 	return nil
 }
 
-// ExplainBusy replaces a LimitBusy or KeyInFlight problem with SalesHalted if the ledger is halted. During a halt,
-// flushes reject holds and orders with those outcomes until the owner has noticed the halt.
+// ExplainBusy replaces a LimitBusy or KeyInFlight problem with SalesHalted if the ledger is halted. Until a partition's
+// owner notices a halt, the ledger's rejections of holds and orders appear as one of those two problems.
 func (s *Shared) ExplainBusy(ctx context.Context, p *problem.Problem) *problem.Problem {
 	source, ok := s.Node.(haltSource)
 	if !ok || p.Type != problem.LimitBusy && p.Type != problem.KeyInFlight {

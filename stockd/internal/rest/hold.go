@@ -12,8 +12,8 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// AuthorizeHold parses the hold ID in the request's path. It requires the hold's token, or an API key with the
-// box_office scope, which it returns.
+// AuthorizeHold parses the hold ID in the request's path. The request must have the hold's token or an API key with the
+// box_office scope. The returned key is nil if the token was used.
 func (s *Shared) AuthorizeHold(r *http.Request) (uuid.UUID, *Key, error) {
 	text := r.PathValue("id")
 	id, ok := ParseID(text, PrefixHold)
@@ -39,8 +39,8 @@ func (s *Shared) AuthorizeHold(r *http.Request) (uuid.UUID, *Key, error) {
 	return id, nil, nil
 }
 
-// HoldGone returns the problem for a hold that does not exist. Without an API key it is HoldExpired, because the
-// caller's token proves that the hold once existed.
+// HoldGone returns the problem for a hold that does not exist. For a request without an API key the problem is
+// HoldExpired, because the caller's token proves that the hold once existed.
 func HoldGone(key *Key) *problem.Problem {
 	if key != nil {
 		return problem.New(problem.NotFound, "The hold does not exist or has expired.")
@@ -48,12 +48,12 @@ func HoldGone(key *Key) *problem.Problem {
 	return problem.New(problem.HoldExpired, "The hold has expired or was released.")
 }
 
-// HoldScope returns the idempotency scope of requests about a hold. It depends on the hold instead of the visitor,
-// whose pass may have expired.
+// HoldScope returns the namespace for the idempotency keys of requests about a hold. It derives from the hold ID rather
+// than from the visitor, because the visitor's pass may have expired.
 func HoldScope(id uuid.UUID) uuid.UUID { return HashID("scope/hold", id[:]) }
 
-// FindHold authorizes the request and returns the hold in its path, the event with the hold's prices, and the API key,
-// if any.
+// FindHold authorizes the request and returns the hold named in its path. It also returns the event, with the prices
+// that apply to that hold, and the request's API key, if any.
 func (s *Shared) FindHold(r *http.Request) (stock.HoldView, *Event, *Key, error) {
 	id, key, err := s.AuthorizeHold(r)
 	if err != nil {
@@ -99,7 +99,8 @@ func (s *Shared) Release(r *http.Request, view stock.HoldView, req stock.Request
 		Hold: view.ID, Request: req})
 }
 
-// CheckOwner returns a wrong-node problem if a direct client should have called another node.
+// CheckOwner returns a WrongNode problem if the client routes its own requests and should have called the node that
+// owns the partition.
 func (s *Shared) CheckOwner(r *http.Request, part stock.PartitionID) error {
 	if r.Header.Get("X-Stockd-Direct") != "1" || r.Header.Get("X-Stockd-Hop") != "" {
 		return nil

@@ -33,21 +33,24 @@ const (
 var DimensionNames = map[stock.Dimension]string{stock.DimensionTid: "tid", stock.DimensionAccount: "account",
 	stock.DimensionDocument: "document", stock.DimensionCode: "code", stock.DimensionCodeBuyer: "code_buyer"}
 
-// limitSubjects holds, for each dimension, the start of the message about a partly used limit.
+// limitSubjects holds, for each kind of purchase limit, the start of the error message for a buyer who has already used
+// part of the limit.
 var limitSubjects = map[stock.Dimension]string{stock.DimensionTid: "You have",
 	stock.DimensionAccount:  "Your account has",
 	stock.DimensionDocument: "One of the documents has", stock.DimensionCode: "This code was used for",
 	stock.DimensionCodeBuyer: "With such codes you have"}
 
-// limitUnits holds, for each dimension, the unit for messages that state only the limit.
+// limitUnits holds, for each kind of purchase limit, the unit to use in error messages that state only the limit
+// itself.
 var limitUnits = map[stock.Dimension]string{
 	stock.DimensionTid: "tickets per visitor", stock.DimensionAccount: "tickets per account",
 	stock.DimensionDocument: "tickets per document", stock.DimensionCode: "tickets with this code",
 	stock.DimensionCodeBuyer: "tickets per buyer with such codes",
 }
 
-// Pseudonym returns the key of a purchase limit counter. It is stable for one name at one event. It is an HMAC under
-// the nodes' secret, because a plain hash of a document number could be reversed by brute force.
+// Pseudonym returns the key under which a purchase limit counts an account or identity document. The same name at the
+// same event always yields the same key. The key is an HMAC under the nodes' secret, because a plain hash of a document
+// number could be reversed by brute force.
 func (s *Shared) Pseudonym(domain string, ev *Event, name string) uuid.UUID {
 	mac := hmac.New(sha256.New, s.Pseudonyms)
 	for _, part := range [][]byte{[]byte("ticketrush/api/v1/" + domain), ev.ID[:], []byte(name)} {
@@ -128,8 +131,8 @@ var latinLookalikes = map[rune]rune{
 	'Τ': 'T', 'Υ': 'Y', 'Χ': 'X', 'Ϳ': 'J', 'Ϝ': 'F',
 }
 
-// asciiDigit converts a decimal digit of any script. Unicode encodes each set of digits as a run from 0 to 9, and
-// some runs are adjacent.
+// asciiDigit converts a decimal digit of any script to its ASCII equivalent. It relies on Unicode encoding each
+// script's digits as ten consecutive code points from 0 to 9. Some of these ranges directly follow each other.
 func asciiDigit(digit rune) rune {
 	zero := digit
 	for unicode.IsDigit(zero - 1) {

@@ -92,7 +92,8 @@ func PathOrderID(r *http.Request) (uuid.UUID, error) {
 	return id, nil
 }
 
-// AuthorizeOrder requires the order's token, or an API key with the scope, which it returns.
+// AuthorizeOrder requires the order's token or an API key with the given scope. The returned key is nil if the token
+// was used.
 func (s *Shared) AuthorizeOrder(r *http.Request, id uuid.UUID, scope string) (*Key, error) {
 	if key, ok, err := s.LookupKey(r); ok || err != nil {
 		if err != nil || key.HasScope(scope) {

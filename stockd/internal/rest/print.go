@@ -73,7 +73,7 @@ func WriteDocument(w http.ResponseWriter, contentType, name string, body []byte,
 	return nil
 }
 
-// PrintedTime converts at to the time zone in p, which defaults to the venue's.
+// PrintedTime converts a time to the time zone of the print options, which defaults to the venue's.
 func (ev *Event) PrintedTime(at time.Time, p PrintOptions) time.Time {
 	return at.In(cmp.Or(p.zone, ev.Location()))
 }

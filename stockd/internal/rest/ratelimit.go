@@ -44,7 +44,7 @@ func NewBurstLimiter(perSecond, burst float64) *RateLimiter {
 }
 
 // Allow takes one token from the client's bucket. If the bucket is empty, it returns the time until the next token and
-// false. weight scales the rate and the burst, for addresses that many visitors share.
+// false. The weight parameter multiplies the rate and the burst size, for IP addresses that many visitors share.
 func (l *RateLimiter) Allow(client string, weight float64, now time.Time) (time.Duration, bool) {
 	if l == nil {
 		return 0, true

@@ -11,7 +11,7 @@ import (
 // RoomOwnerName returns the name of a room's owner for messages.
 func RoomOwnerName(a *ledger.RoomAccess) string { return cmp.Or(a.Organiser, "the operator") }
 
-// RoomAccess returns a room's owner, or nil if the name is unused.
+// RoomAccess returns a waiting room's owner and the organisers who may use it, or nil if no room has that name.
 func (s *Shared) RoomAccess(ctx context.Context, room string) (*ledger.RoomAccess, error) {
 	if s.Access == nil || room == "" {
 		return nil, nil

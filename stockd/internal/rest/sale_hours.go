@@ -7,8 +7,8 @@ import (
 	"ticketrush/stockd/internal/rest/problem"
 )
 
-// ForBoxOffice returns the event with the end of sale that applies to the box office: when its tickets expire. An
-// event without any end of sale is sold until it is closed, by the box office too.
+// ForBoxOffice returns the event with its sale extended until its tickets expire, which is how long the box office may
+// sell. An event that has no end of sale stays on sale until it is closed, online and at the box office.
 func (ev *Event) ForBoxOffice() *Event {
 	if end := ev.NodeEvent().SaleEnds(); end.IsZero() || !end.Before(ev.TicketsExpireAt()) {
 		return ev
@@ -18,7 +18,7 @@ func (ev *Event) ForBoxOffice() *Event {
 	return &later
 }
 
-// OnSale returns a NotOnSale problem unless the event accepts new holds at the time now.
+// OnSale returns a NotOnSale problem unless the event accepts new holds at the given time.
 func (ev *Event) OnSale(now time.Time) error {
 	over := ev.NodeEvent().SalesOver(now)
 	if ev.State == StateOnSale && !ev.OpensAt.After(now) && !over {

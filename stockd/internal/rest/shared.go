@@ -15,8 +15,8 @@ import (
 	"ticketrush/stockd/order"
 )
 
-// knownKeysMax is the size of the cache of valid API keys. A request with an evicted key counts once against the rate
-// limit of its address.
+// knownKeysMax is the size of the cache of valid API keys. After a key is evicted, its next request counts against the
+// rate limit of the client's IP address.
 const knownKeysMax = 4096
 
 // Config holds the dependencies of all handlers. The fields of api.Config with the same names document them.

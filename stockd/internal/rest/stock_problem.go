@@ -15,8 +15,8 @@ var HoldStateNames = map[stock.State]string{stock.Held: "held", stock.Paying: "p
 // allowedActions lists the actions that a hold permits in each state.
 var allowedActions = map[stock.State][]string{stock.Held: {"extend", "release", "order"}}
 
-// StockProblem converts a rejection by the stock engine to a problem. event is the attempted action, which an
-// IllegalTransition problem reports.
+// StockProblem converts a rejection by the stock engine to a problem document. The event parameter names the attempted
+// action, for use in an IllegalTransition problem.
 func StockProblem(ev *Event, a stock.Answer, event string) *problem.Problem {
 	switch a.Code {
 	case stock.CodeSeatTaken:

@@ -7,8 +7,9 @@ import (
 	"ticketrush/stockd/internal/rest/problem"
 )
 
-// WriteTable sends doc as JSON or, if the format parameter is csv or xlsx, the result of table as a download named
-// after the table. The locale parameter selects the CSV dialect.
+// WriteTable sends doc as JSON. If the "format" query parameter is csv or xlsx, it instead calls the table function and
+// sends the resulting spreadsheet as a download with the spreadsheet's name. The "locale" query parameter selects the
+// CSV dialect.
 func WriteTable(w http.ResponseWriter, r *http.Request, doc any, table func() *finance.Spreadsheet) (err error) {
 	format := r.URL.Query().Get("format")
 	if format == "" || format == "json" {

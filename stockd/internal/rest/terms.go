@@ -10,7 +10,7 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// WithTerms returns the event with the prices of a hold's terms.
+// WithTerms returns the event with the prices that apply under a hold's terms (its price version and discount).
 func (ev *Event) WithTerms(terms stock.Terms) (*Event, error) {
 	switch version := int(terms.Version); {
 	case version > len(ev.Former):
@@ -36,8 +36,9 @@ func (ev *Event) WithDiscount(d stock.Discount) *Event {
 	return ev
 }
 
-// RefundsUntil returns the deadline until which the buyer may refund an order, or zero if they may not. It is the
-// latest deadline among the hold's terms and all later terms, capped at the event's current end.
+// RefundsUntil returns the deadline for a buyer to refund an order, or zero if the buyer may not refund it. It takes
+// the latest refund deadline that the event has had since the order's hold was created, and caps it at the event's
+// current end.
 func (s *Shared) RefundsUntil(ctx context.Context, ev *Event, o *ledger.Order) (time.Time, error) {
 	until := ev.RefundsUntil
 	longer := func(f node.FormerTerms) bool { return f.RefundsUntil.After(until) }

@@ -32,7 +32,7 @@ func ComposeAll(texts []Text) []string {
 // SameText reports whether a and b are equal after NFC normalization. Older charts and events were stored unnormalized.
 func SameText(a, b string) bool { return a == b || norm.NFC.String(a) == norm.NFC.String(b) }
 
-// IndexText returns the index of name in list, or -1. It prefers an exact match to one by SameText.
+// IndexText returns the index of name in list, or -1. It prefers an exact match to a match after Unicode normalization.
 func IndexText(list []string, name string) int {
 	other := -1
 	for i, s := range list {
@@ -52,8 +52,8 @@ type InvalidTextError struct{ *problem.Problem }
 
 func (b *InvalidTextError) Unwrap() error { return b.Problem }
 
-// CheckText returns an error message if the JSON string s cannot be stored, and otherwise "". raw is the string before
-// decoding.
+// CheckText returns an error message if the JSON string s cannot be stored, and otherwise "". The raw parameter is the
+// same string before JSON decoding.
 func CheckText(s string, raw []byte) string {
 	switch {
 	case strings.Contains(s, "\x00"):

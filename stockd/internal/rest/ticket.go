@@ -52,9 +52,9 @@ type TTLBody struct {
 	TTL *int64 `json:"ttl_s,omitempty"`
 }
 
-// FindOffer returns the ticket offer with the given code, and the API key that it is bound to, if any. An open offer is
-// valid only as long as that key. Like Orders.ShowOffer, FindOffer returns an offer that cannot be accepted together
-// with an order.TicketRefused.
+// FindOffer returns the ticket transfer offer with the given code, and the API key that the offer is bound to, if any.
+// An open offer is valid only while that key is valid. If the offer cannot be accepted, FindOffer returns both the
+// offer and an order.TicketRefused error, as Orders.ShowOffer does.
 func (s *Shared) FindOffer(ctx context.Context, code string) (ledger.TicketOffer, *Key, error) {
 	offer, rejection := s.Orders.ShowOffer(ctx, code)
 	if _, found := errors.AsType[*order.TicketRefused](rejection); rejection != nil && !found {

@@ -12,7 +12,7 @@ import (
 	"ticketrush/stockd/order"
 )
 
-// tokenOf returns the token in the given header, or else in the cookie for the resource id.
+// tokenOf returns the token in the given header, or else the token in the cookie of the resource with the given ID.
 func tokenOf(r *http.Request, header, id string) string {
 	if text := r.Header.Get(header); text != "" {
 		return text

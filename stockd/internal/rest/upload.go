@@ -38,8 +38,8 @@ func newUploads() *Uploads {
 	return &Uploads{semaphore.NewWeighted(UploadBytesMax), semaphore.NewWeighted(UploadsParsed), UploadQueueTime}
 }
 
-// Parse reads a body as ReadBody does, and calls decode with it once a parser is free. The caller has checked the API
-// key.
+// Parse reads a body as ReadBody does, and passes it to the decode function once fewer than UploadsParsed uploads are
+// being parsed. The caller must have checked the API key.
 func (u *Uploads) Parse(w http.ResponseWriter, r *http.Request, limit int64, types []string,
 	decode func(body []byte, contentType string) error) error {
 	size := limit

@@ -42,7 +42,8 @@ func (t *printer) checks(all []draw.Check) {
 	}
 }
 
-// places prints the rank and ordinal of each of tids. The report has no places if the list is corrupt.
+// places prints the queue rank and ordinal of each of the given visitor IDs. The report has no such entries if the
+// draw's list is corrupt.
 func (t *printer) places(r *draw.Report, tids []draw.Tid) {
 	for _, p := range r.Places[:min(len(tids), len(r.Places))] {
 		if p.Member {
@@ -67,8 +68,8 @@ func (t *printer) receipts(r *draw.Report, receipts []namedReceipt) {
 	}
 }
 
-// log prints the log's checks and its number of entries per kind, which reveals any places that the operator granted
-// manually.
+// log prints the results of checking the room's log, and the number of log entries of each kind. The counts reveal any
+// queue places that the operator granted manually.
 func (t *printer) log(r *openlog.Report) {
 	t.checks(r.Checks)
 	var kinds []string

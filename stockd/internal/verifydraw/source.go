@@ -28,8 +28,8 @@ type logSource struct {
 	name string
 }
 
-// sources resolves the locations of the draw and the log. A room's URL implies both. The log is nil if it is to be
-// skipped.
+// sources resolves the locations of the published draw and of the room's log. Both can be derived from a room's URL.
+// The returned logSource is nil if the log is not to be verified.
 func (v *Request) sources(ctx context.Context) (*drawSource, *logSource, error) {
 	d, l := v.Draw, v.Log
 	if isURL(d) {

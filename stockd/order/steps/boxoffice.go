@@ -24,8 +24,8 @@ func (s Steps) MayReserve(ctx context.Context, o *Order) error {
 	return s.rejectPaidLate(ctx, o)
 }
 
-// Reserve begins a payment attempt, or continues one that has no payment, and pins the order's seats to it. It returns
-// the same errors as Pay.
+// Reserve prepares an order for payment at the box office. It begins a payment attempt, or continues an attempt that
+// has no payment yet, and pins the order's seats to that attempt. It returns the same errors as Pay.
 func (s Steps) Reserve(ctx context.Context, o *Order) error {
 	if err := s.MayReserve(ctx, o); err != nil {
 		return err
@@ -39,7 +39,7 @@ func (s Steps) Reserve(ctx context.Context, o *Order) error {
 	return s.Pin(ctx, o)
 }
 
-// Unreserve fails the attempt that Reserve began, unless the order has been paid.
+// Unreserve marks the payment attempt that Reserve began as failed, unless the order has been paid.
 func (s Steps) Unreserve(ctx context.Context, o *Order) error {
 	return s.failAttempt(ctx, o, "not paid at the desk")
 }

@@ -37,9 +37,9 @@ const (
 // Open reports whether the late payment is still unresolved.
 func (l *LatePayment) Open() bool { return l.State != LateIsPlaced && l.State != LateIsReturned }
 
-// Late advances an order that was paid late. It first tries to get the original seats, which may still be pinned or be
-// free. Otherwise it holds seats that are at least as good and offers them to the buyer. If there are none, it refunds
-// the payment.
+// Late advances an order whose payment succeeded after the order had ended. It first tries to get the original seats,
+// which may be still pinned or free again. Otherwise it holds seats of the same or a better category and offers them to
+// the buyer. If there are none, it refunds the payment.
 func (s Steps) Late(ctx context.Context, id uuid.UUID) error {
 	o, err := s.Get(ctx, id)
 	if err != nil || o.State != Paying {
@@ -108,8 +108,8 @@ func (s Steps) latePaymentGone(ctx context.Context, o *Order, l *LatePayment) (b
 	return true, err
 }
 
-// pinAndDecideLate pins the seats of the order's hold, which cannot expire while the order is paying, and marks the
-// order paid. It returns errNoSeats if the hold no longer has the seats.
+// pinAndDecideLate pins the seats of the order's hold and marks the order paid. The hold cannot expire while the order
+// is in the state Paying. It returns errNoSeats if the hold no longer has the seats.
 func (s Steps) pinAndDecideLate(ctx context.Context, o *Order, l *LatePayment) error {
 	answer, err := s.doPerSegment(ctx, stock.KindPin, o, true)
 	switch {
@@ -290,7 +290,7 @@ func (s Steps) offerOtherSeats(ctx context.Context, o *Order, original *Hold) er
 	return errNoSeats
 }
 
-// assignSeats assigns to each order line a held seat of the same ticket type, and reports whether they all match.
+// assignSeats assigns to each order line a held seat of the same ticket type. It reports whether every line got a seat.
 func assignSeats(o *Order, held []stock.HeldSeat) (seats []stock.SeatID, fit bool) {
 	byType := map[int16][]stock.SeatID{}
 	for _, seat := range held {
@@ -312,9 +312,9 @@ const (
 	LateYesBefore       // the offer had already been accepted
 )
 
-// AnswerOffer accepts or declines the seats offered for a late payment. Accepting assigns them to the order at once,
-// and the order becomes paid shortly afterwards. Declining refunds the payment. A repeated call has no effect and sets
-// again. AnswerOffer returns ErrNoOffer if there is no open offer.
+// AnswerOffer accepts or declines the replacement seats offered to a buyer who paid late. Accepting assigns the seats
+// to the order at once, and the order becomes paid shortly afterwards. Declining refunds the payment. A repeated call
+// has no effect, and the "again" result is then true. AnswerOffer returns ErrNoOffer if there is no open offer.
 func (s Steps) AnswerOffer(ctx context.Context, id uuid.UUID, yes bool) (again bool, err error) {
 	l, err := s.LatePayment(ctx, id)
 	switch {

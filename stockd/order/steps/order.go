@@ -113,7 +113,7 @@ const (
 	FactLate // the order had already ended; see Steps.Late
 )
 
-// currentPayment returns the payment of the current attempt at provider, or at any provider if provider is empty.
+// currentPayment returns the current attempt's payment at the named provider, or at any provider if the name is empty.
 func (o *Order) currentPayment(provider string) (Payment, bool) {
 	i := slices.IndexFunc(o.Payments, func(p Payment) bool {
 		return p.Attempt == o.Attempt && (provider == "" || p.Provider == provider)

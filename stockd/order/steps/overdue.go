@@ -7,9 +7,10 @@ import (
 	"github.com/google/uuid"
 )
 
-// Overdue resolves a payment attempt whose deadline has passed. It queries the provider for each open payment: a
-// successful one pays the order, and otherwise the order expires. If a provider does not respond, the order becomes
-// stuck and is polled until it expires, at most Rules.PayGrace after its hold's maximum deadline.
+// Overdue resolves a payment attempt whose deadline has passed. It queries the provider for each open payment. If one
+// has succeeded, the order is paid; otherwise the order expires. If a provider does not respond, the order moves to the
+// state Stuck and the provider is polled. A stuck order expires at most Rules.PayGrace after its hold's maximum
+// deadline.
 func (s Steps) Overdue(ctx context.Context, id uuid.UUID) error {
 	o, err := s.Get(ctx, id)
 	if err != nil {
@@ -74,8 +75,8 @@ const (
 	pollDelayMax = 2 * time.Minute
 )
 
-// pollDelay returns the delay before the next status query. It equals the time for which the provider has been
-// unresponsive, within the bounds, which results in exponential backoff.
+// pollDelay returns the delay before the next status query to an unresponsive provider. The delay is the time for which
+// the provider has been unresponsive, clamped to the bounds above. This results in exponential backoff.
 func pollDelay(unresponsive time.Duration) time.Duration {
 	return min(max(unresponsive, pollDelayMin), pollDelayMax)
 }
@@ -91,9 +92,10 @@ func (s Steps) expire(ctx context.Context, o *Order) error {
 	return s.Unpin(ctx, o)
 }
 
-// StopPayments voids the payments of the current attempt because the buyer has abandoned it. A payment that has already
-// succeeded pays the order instead, and an unresponsive provider makes the order stuck. StopPayments returns ErrBusy
-// while a payment is being created, and IllegalTransition for a late payment, whose buyer must respond to the offer.
+// StopPayments voids the payments of the current attempt because the buyer has abandoned it. If a payment has already
+// succeeded, the order is paid instead. If a provider does not respond, the order moves to the state Stuck.
+// StopPayments returns ErrBusy while a payment is being created. It returns IllegalTransition if the order was paid
+// late, because the buyer must then accept or decline the replacement seats.
 func (s Steps) StopPayments(ctx context.Context, o *Order) error {
 	if waiting, err := s.awaitsSeats(ctx, o.ID); err != nil {
 		return err

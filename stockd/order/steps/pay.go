@@ -20,7 +20,8 @@ const freePayTimeout = 15 * time.Second
 // AskedMax is the maximum age of a request that may begin a payment attempt. It is shorter than any client's timeout.
 const AskedMax = 2 * time.Second
 
-// errProcessing makes an order keep its seats and poll the provider, as for any other unknown outcome.
+// errProcessing means that the provider is still processing a payment. As for any other unknown outcome, the order
+// keeps its seats and the provider is polled.
 var errProcessing = errors.New("the provider is still processing the payment")
 
 // PayRequest is a request to pay an order.
@@ -32,8 +33,9 @@ type PayRequest struct {
 }
 
 // Pay starts a payment attempt: it moves the order to Paying, pins its seats to the attempt, and only then creates a
-// payment at the provider. If an attempt is already open, Pay returns or completes its payment and sets again. A
-// repeated idempotency key returns the original payment, even if that has failed.
+// payment at the provider. If an attempt is already open, Pay returns that attempt's payment, creating it if necessary,
+// and the "again" result is true. A repeated idempotency key returns the original payment, even if that payment has
+// failed.
 //
 // Errors: ErrBusy, ErrNoPayments, ErrAttempts, ErrEventCancelled, ErrDeclined, Refused, IllegalTransition.
 func (s Steps) Pay(ctx context.Context, o *Order, req *PayRequest) (p Payment, again bool, err error) {
@@ -66,8 +68,8 @@ func (s Steps) Pay(ctx context.Context, o *Order, req *PayRequest) (p Payment, a
 	return p, again, err
 }
 
-// rejectPaidLate returns IllegalTransition if a paying order was paid late and is looking for seats. A failed read is
-// returned as it is, so that the caller retries.
+// rejectPaidLate returns IllegalTransition if the order is in the state Paying only because a late payment is waiting
+// for seats. A database error is returned unchanged, so that the caller retries.
 func (s Steps) rejectPaidLate(ctx context.Context, o *Order) error {
 	late, err := s.LatePayment(ctx, o.ID)
 	if err == nil && late != nil {
@@ -76,9 +78,9 @@ func (s Steps) rejectPaidLate(ctx context.Context, o *Order) error {
 	return err
 }
 
-// beginAttempt begins the attempt that follows o.Attempt and updates o. It never begins a later one: the client may
-// have timed out and retried, and the retry's attempt may already have failed. The delayed original request must not
-// then begin an attempt that the client does not know about.
+// beginAttempt begins payment attempt number o.Attempt+1 and updates o. It never begins an attempt with a higher
+// number. This protects against a delayed request whose client has timed out and retried: even if the retry's attempt
+// has already failed, the delayed request must not begin another attempt that the client does not know about.
 func (s Steps) beginAttempt(ctx context.Context, o *Order, req *PayRequest) (err error) {
 	now := s.Now()
 	if now.Sub(req.At) > AskedMax {
@@ -157,8 +159,8 @@ func (s Steps) failAttempt(ctx context.Context, o *Order, reason string) error {
 	return s.Unpin(ctx, o)
 }
 
-// settleFree applies a free payment that is still in the state created. It ignores other payments, which wait for their
-// provider's webhook.
+// settleFree marks the payment of a free order as successful if it is still in the state PaymentCreated. It ignores the
+// payments of other providers, which wait for a webhook.
 func (s Steps) settleFree(ctx context.Context, p *Payment) error {
 	if p.Provider != Free || p.State != PaymentCreated {
 		return nil
@@ -185,8 +187,9 @@ func (s Steps) finishFree(ctx context.Context, o *Order) error {
 	return s.expire(ctx, o) // the event was cancelled
 }
 
-// pollPayment queries the provider for a payment's state and commits it if the payment succeeded. It reports whether
-// the payment has paid its order. If the commit fails, the outcome is unknown and paid is true.
+// pollPayment queries the provider for a payment's state and commits that state if the payment succeeded. It reports
+// whether the payment has paid its order. If the commit fails, the order may have been paid, so it returns true with
+// the error.
 func (s Steps) pollPayment(ctx context.Context, p *Payment) (paid bool, err error) {
 	from, err := s.Provider(p.Provider)
 	if err != nil {
@@ -220,8 +223,8 @@ func (s Steps) AfterPaymentEvent(ctx context.Context, fact int16, order uuid.UUI
 	}
 }
 
-// Finish fulfils a paid order: it sells the pinned seats, captures the payment and calls issue to commit the tickets.
-// The payment is captured only after all seats are sold.
+// Finish fulfils a paid order: it sells the pinned seats, captures the payment and calls the issue function to commit
+// the tickets. The payment is captured only after all seats are sold.
 func (s Steps) Finish(ctx context.Context, o *Order, p *Payment, issue func() error) error {
 	answer, err := s.doPerSegment(ctx, stock.KindSell, o, false)
 	if err != nil {

@@ -31,8 +31,9 @@ func (s Steps) doWithRetry(ctx context.Context, cmd stock.Command) (answer stock
 	return answer, err
 }
 
-// doPerSegment runs a command in each of the order's segments in turn. If stopOnFailure is set, it stops at the first
-// rejection or error. It returns the first rejection or else the last result, and all errors joined.
+// doPerSegment runs a command in each of the order's segments, one after another. If stopOnFailure is set, it stops at
+// the first rejection or error. The returned answer is the first rejection or, if there was none, the last result. The
+// returned error joins all errors.
 func (s Steps) doPerSegment(ctx context.Context, kind stock.Kind, o *Order,
 	stopOnFailure bool) (result stock.Answer, failed error) {
 	rejected := false

@@ -11,7 +11,7 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// Topics of the outbox jobs that the ledger enqueues in the transaction that requires them.
+// Topics of outbox jobs. The ledger enqueues each job in the same transaction as the change that makes it necessary.
 const (
 	TopicVoid   = "void"   // void an authorisation that pays for no order
 	TopicRefund = "refund" // refund captured money
@@ -32,7 +32,8 @@ type Reversal struct {
 	Posted   bool      `json:"posted"` // the orphan payment was captured and posted to the accounts
 }
 
-// GiveBack runs an outbox job. The caller retries after any error except ErrRefundRejected.
+// GiveBack runs an outbox job that voids or refunds a payment, or releases an order's seats. The caller retries after
+// any error except ErrRefundRejected.
 func (s Steps) GiveBack(ctx context.Context, topic string, b *Reversal) error {
 	if topic == TopicUnsell {
 		return s.unsell(ctx, b.Order)
@@ -75,8 +76,9 @@ func (s Steps) voidPayment(ctx context.Context, from Provider, b *Reversal) erro
 	return s.PaymentState(ctx, b.Payment, PaymentVoided, s.Now())
 }
 
-// reverseOrphan voids or refunds a payment that was not in the ledger when its webhook arrived. If the payment has been
-// recorded since, it is processed like any other. In both cases, the posting of a captured orphan is reversed.
+// reverseOrphan voids or refunds an orphan payment, which is one that was not in the ledger when its webhook arrived.
+// If the ledger has recorded the payment since, it is processed as a normal payment instead. In both cases, any
+// accounting entry that was posted for the orphan is reversed.
 func (s Steps) reverseOrphan(ctx context.Context, from Provider, b *Reversal) error {
 	status, err := from.Status(ctx, b.Ref)
 	if err != nil {
@@ -127,7 +129,8 @@ func (s Steps) sendRefund(ctx context.Context, from Provider, b *Reversal) error
 	return err
 }
 
-// ErrRefundRejected means that the provider has permanently rejected a refund. A declined void does not wrap it.
+// ErrRefundRejected means that the provider has permanently rejected a refund. The error for a declined void does not
+// wrap ErrRefundRejected.
 var ErrRefundRejected = errors.New("the refund was rejected")
 
 func refundError(err error) error {
@@ -154,11 +157,11 @@ func (s Steps) voidRefund(ctx context.Context, from Provider, b *Reversal) (bool
 	return true, err
 }
 
-// unsell releases the seats that an order still has although their lines, or the whole order, have ended. Sold seats
-// are released first, because unpinning the hold then releases all that remain.
+// unsell releases the seats that an order still occupies after the order, or the seats' order lines, have ended. It
+// releases sold seats first, because the next step, unpinning the hold, releases all remaining seats.
 //
-// A concurrent refund of the order may add seats or release one first, and the owner rejects a command that includes a
-// free seat. unsell therefore repeats for as long as the remaining seats change.
+// A concurrent refund of the order may add seats to release, or release a seat first. The segment's owner rejects a
+// command that includes a free seat, so unsell retries as long as the set of remaining seats changes.
 func (s Steps) unsell(ctx context.Context, id uuid.UUID) error {
 	o, err := s.Get(ctx, id)
 	if err != nil {
@@ -199,8 +202,8 @@ func (s Steps) unsell(ctx context.Context, id uuid.UUID) error {
 // RefundTooSoon is the ledger's result for a partial refund of an order whose tickets have not been issued yet.
 const RefundTooSoon int32 = 4
 
-// Refund calls decide to commit a refund. A partial refund requires issued tickets, so on RefundTooSoon it issues them
-// and calls decide again.
+// Refund commits a refund by calling the decide function. A partial refund requires issued tickets, so if that function
+// returns RefundTooSoon, Refund issues the tickets and calls it again.
 func (s Steps) Refund(ctx context.Context, order uuid.UUID, decide func() (int32, error)) (int32, error) {
 	code, err := decide()
 	if err != nil || code != RefundTooSoon {

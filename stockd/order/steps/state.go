@@ -71,7 +71,7 @@ var transitions = []transition{
 	{Stuck, EventPayOK, Paid}, {Stuck, EventPayFail, Expired}, {Stuck, EventDeadline, Expired},
 }
 
-// May reports whether event may move an order from one state to the other.
+// May reports whether the state machine allows the given event to move an order between the two states.
 func May(from State, event string, to State) bool {
 	for _, s := range transitions {
 		if s == (transition{from, event, to}) {

@@ -64,8 +64,8 @@ type World interface {
 	// Capture captures an authorised payment.
 	Capture(ctx context.Context, p *Payment) error
 
-	// Tell commits the result of a status query as a payment event and calls Steps.AfterPaymentEvent. Results are
-	// deduplicated by payment, state and how, which labels the reason for the query.
+	// Tell commits the result of a status query as a payment event and calls Steps.AfterPaymentEvent. The how parameter
+	// labels the reason for the query. Events with the same payment, state and label are deduplicated.
 	Tell(ctx context.Context, p *Payment, how string, is Status) (fact int16, err error)
 	// Follow loads a paid order and runs Steps.Finish on it. FollowSoon does the same in the background.
 	Follow(ctx context.Context, order uuid.UUID) error
@@ -98,12 +98,14 @@ type Ledger interface {
 	WideEnd(ctx context.Context, hold, order uuid.UUID, expired bool, r stock.Request,
 		now time.Time) (stock.Outcome, error)
 
-	// RefundOf reports whether the ledger records a refund as sent and its payment as captured.
+	// RefundOf reports whether the ledger has recorded a refund as sent, and whether it has recorded the refunded payment
+	// as captured.
 	RefundOf(ctx context.Context, id uuid.UUID) (sent, captured bool, err error)
 	RefundSent(ctx context.Context, id uuid.UUID, now time.Time) (bool, error)
 	RefundVoided(ctx context.Context, id uuid.UUID, now time.Time) (bool, error)
 	OrphanRefunded(ctx context.Context, provider, ref string, amount int64, currency string, now time.Time) error
-	// SeatsToUnsell returns, sorted, the seats that an order still has although it or their lines have ended.
+	// SeatsToUnsell returns, in sorted order, the seats that an order still occupies after the order, or the seats' order
+	// lines, have ended.
 	SeatsToUnsell(ctx context.Context, order uuid.UUID) ([]stock.SeatRow, error)
 
 	// LatePayment returns the late payment of the order's current attempt, or nil if there is none.
@@ -127,12 +129,12 @@ type Rules struct {
 	StuckFor time.Duration // how long an unresponsive provider is polled
 	OfferFor time.Duration // how long replacement seats are offered after a late payment
 	LateHold time.Duration // TTL of a hold for a late payment; must exceed the time spent searching for seats
-	// PayGrace is how long after Order.HoldMaxUntil a payment may keep its seats, whatever PayFor and StuckFor allow.
-	// 0 is no bound.
+	// PayGrace is how long after Order.HoldMaxUntil a payment may keep its seats, even if PayFor and StuckFor would allow
+	// longer. Zero means no limit.
 	PayGrace time.Duration
 }
 
-// payDeadline returns the earlier of until and the last moment at which an unpaid order may keep its seats.
+// payDeadline caps the given deadline at the last moment at which an unpaid order may keep its seats.
 func (r Rules) payDeadline(o *Order, until time.Time) time.Time {
 	if last := o.HoldMaxUntil.Add(r.PayGrace); r.PayGrace > 0 && !o.HoldMaxUntil.IsZero() && last.Before(until) {
 		return last

@@ -52,8 +52,8 @@ var Actions = []string{
 	ActionDispute, ActionDisputeWon, ActionDisputeLost, ActionSendRefunds, ActionRefuseRefunds, ActionFailRefunds,
 }
 
-// Bank reports whether action applies to a completed payment. After such an action the visitor stays on the payment
-// page instead of returning to the shop.
+// Bank reports whether an action simulates a bank's behaviour after the payment has completed, such as a dispute. After
+// such an action the visitor stays on the payment page instead of returning to the shop.
 func Bank(action string) bool {
 	switch action {
 	case ActionDispute, ActionDisputeWon, ActionDisputeLost, ActionSendRefunds, ActionRefuseRefunds, ActionFailRefunds:

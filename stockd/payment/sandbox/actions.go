@@ -85,7 +85,8 @@ func (s *Provider) apply(ctx context.Context, ref, action string, now time.Time)
 }
 
 // transition changes a payment's state and sends the webhook immediately. The webhook is also stored in the outbox, in
-// case the process exits first. If the payment is not in state from, transition does nothing.
+// case the process exits before sending it. transition does nothing unless the payment is in the state given by the
+// "from" parameter.
 func (s *Provider) transition(
 	ctx context.Context, p ledger.SandboxPayment, from, to, action string, now time.Time,
 ) error {
@@ -132,8 +133,8 @@ func (s *Provider) sendWebhook(ctx context.Context, body []byte, now time.Time) 
 	return s.Send(ctx, s.webhookURL, body, now) == nil
 }
 
-// scheduleAuthorization makes a payment pending and schedules its authorisation for due. A pending payment cannot be
-// voided.
+// scheduleAuthorization marks a payment as pending and schedules its authorisation for the given time. A pending
+// payment cannot be voided.
 func (s *Provider) scheduleAuthorization(ctx context.Context, ref string, due time.Time) error {
 	_, err := s.store.SandboxDecide(ctx, ref, order.PaymentCreated, pending, ledger.SandboxNote{
 		Dedup: topicAuthorize + ":" + ref, Topic: topicAuthorize, Payload: authorizeJob{Ref: ref}, Due: due,

@@ -20,8 +20,8 @@ import (
 	"ticketrush/stockd/payment"
 )
 
-// pending is the state of a payment that the buyer has submitted and the bank has not yet authorised. Status reports it
-// as created.
+// pending is the state of a payment that the buyer has submitted and the bank has not yet authorised. The Status method
+// reports it as order.PaymentCreated.
 const pending = "pending"
 
 // captureBatchMax is the maximum number of captures in one database call.

@@ -14,8 +14,8 @@ import (
 	"ticketrush/stockd/order"
 )
 
-// sessionGrace is how long after the order's deadline a session expires if no node has closed it. Stripe requires an
-// expiry at least 30 minutes after creation, and the same value in every retry.
+// sessionGrace is how long after the order's deadline a Checkout Session expires if no node has closed it. Stripe
+// requires the expiry to be at least 30 minutes after creation, and to be the same in every retry of the request.
 const sessionGrace = 31 * time.Minute
 
 // manualCaptureMethods are the payment methods that have a capture_method option in a Checkout Session of apiVersion.
@@ -23,13 +23,15 @@ var manualCaptureMethods = []string{"affirm", "afterpay_clearpay", "alma", "amaz
 	"kakao_pay", "klarna", "kr_card", "link", "mobilepay", "naver_pay", "payco", "paypal", "revolut_pay", "samsung_pay",
 	"satispay", "scalapay", "sunbit"}
 
-// delayedMethods confirm a payment days after the order has expired: debits, bank transfers and vouchers. They are
-// excluded, rather than the others listed, so that the dashboard still determines what is offered.
+// delayedMethods lists the payment methods that confirm a payment only after days, when the order has expired: debits,
+// bank transfers and vouchers. Sessions exclude these methods instead of listing the allowed ones, so that the settings
+// in Stripe's dashboard still determine which methods are offered.
 var delayedMethods = []string{"acss_debit", "au_becs_debit", "bacs_debit", "boleto", "customer_balance", "konbini",
 	"multibanco", "nz_bank_account", "oxxo", "sepa_debit", "sofort", "us_bank_account"}
 
-// locales are the shop's languages that Checkout supports. For any other, Checkout uses the browser's language.
-// English is left out because orders also store it for buyers whose language the shop lacks.
+// locales lists the shop's languages that Stripe Checkout supports. For any other language, Checkout uses the
+// browser's. English is not listed, because orders also store English as the fallback when the shop lacks the buyer's
+// language.
 var locales = []string{"de", "es", "fr", "it", "ja", "nl", "pl", "pt"}
 
 // refundWindow is how long iDEAL, Klarna, PayPal and several other methods accept a refund.
@@ -49,8 +51,9 @@ func (p *Provider) Create(ctx context.Context, in order.Intent) (order.Created, 
 	if err != nil {
 		return order.Created{}, err
 	}
-	// Stripe rejects an idempotency key with different parameters. The first request may have come from a node without
-	// ImmediateMethods, or from one that sends no details, so those forms are tried next: one key yields one session.
+	// Stripe rejects an idempotency key that is reused with different parameters. An earlier request with this key may
+	// have come from a node that lacks ImmediateMethods or sends no event name and language. After such a rejection, retry
+	// with the parameters that those nodes send, so that one key always yields one session.
 	forms := []url.Values{form}
 	if in.EventName != "" || slices.Contains(locales, in.Language) {
 		forms = append(forms, withDetails(form, in))
@@ -131,8 +134,8 @@ func withDetails(form url.Values, in order.Intent) url.Values {
 	return form
 }
 
-// withImmediateMethods returns a copy of form that requests manual capture per method. Requesting it for the whole
-// payment makes Checkout hide the methods that do not support it.
+// withImmediateMethods returns a copy of the form that requests manual capture separately for each payment method.
+// Requesting manual capture for the whole payment would make Checkout hide the methods that do not support it.
 func withImmediateMethods(form url.Values) url.Values {
 	form = maps.Clone(form)
 	form.Del("payment_intent_data[capture_method]")

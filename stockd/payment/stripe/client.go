@@ -19,8 +19,8 @@ import (
 const (
 	attemptsMax = 3
 	responseMax = 1 << 20
-	// retryAfterMax is the longest Retry-After that a call waits for. With a longer one it returns the error, and the
-	// caller retries later.
+	// retryAfterMax is the longest Retry-After delay that a call waits for. If Stripe asks for a longer delay, the call
+	// returns the error, and the caller retries later.
 	retryAfterMax = 2 * time.Second
 )
 

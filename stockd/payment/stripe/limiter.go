@@ -24,8 +24,9 @@ const (
 )
 
 // limiter adapts the concurrency of background calls (captures, voids, refunds and status queries) to Stripe's rate
-// limits. Waiting calls start in FIFO order. While calls are waiting, the limit grows by one after each limit's worth
-// of completed calls. A 429, even on a buyer's request, halves the limit and pauses new calls.
+// limits, by additive increase and multiplicative decrease (AIMD). Waiting calls start in FIFO order. While calls are
+// waiting, a limit of n grows by one after n calls have completed. A 429 response, even to a buyer's request, halves
+// the limit and pauses new calls.
 type limiter struct {
 	minBackoff time.Duration // the shortest pause after a 429
 
@@ -39,8 +40,8 @@ type limiter struct {
 	waiters     []chan struct{}
 }
 
-// acquire blocks until a call may start. It waits at most half of the time left in ctx, leaving the rest for the call,
-// and then returns order.ErrLimited. After success the caller must call release.
+// acquire blocks until a call may start. It waits for at most half of the time until ctx's deadline, leaving the other
+// half for the call, and returns order.ErrLimited if that wait times out. After success the caller must call release.
 func (p *limiter) acquire(ctx context.Context) error {
 	timeout := defaultAcquireTimeout
 	if end, ok := ctx.Deadline(); ok {

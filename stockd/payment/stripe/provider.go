@@ -56,7 +56,8 @@ func (p *Provider) Capture(ctx context.Context, ref string, amount int64) error 
 	return fmt.Errorf("%w: %w", order.ErrDeclined, err)
 }
 
-// voidAttempts is how many times Void fetches the payment, whose state changes if the buyer pays concurrently.
+// voidAttempts is the maximum number of times that Void fetches a payment and tries to void it. A retry is needed if
+// the buyer pays at the same time and so changes the payment's state.
 const voidAttempts = 3
 
 // Void expires an unpaid session or cancels an authorisation. It returns order.ErrDeclined if the payment was captured.

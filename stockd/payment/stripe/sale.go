@@ -21,7 +21,8 @@ const (
 
 	// lineFormat encodes an order line: seat, ticket type, face value, fee and tax. Spaces separate the lines.
 	lineFormat = "%d:%d:%d:%d:%d"
-	// metaValueMax is Stripe's limit for a value. It also allows 50 keys; the largest order needs at most 13 for lines.
+	// metaValueMax is Stripe's limit on the length of a metadata value. Stripe also limits metadata to 50 keys; the lines
+	// of the largest order need at most 13.
 	metaValueMax = 500
 )
 

@@ -2,7 +2,7 @@ package stripe
 
 import "ticketrush/ledger/finance"
 
-// reportHint ends the error for an unsuitable file and names the right reports.
+// reportHint is appended to the error for an unsuitable settlement file. It names the Stripe reports to use instead.
 const reportHint = ": download Stripe's reports “Balance change from activity” and “Payouts” as itemised CSV files: " +
 	"docs/finance/settlements.md lists the columns to select"
 

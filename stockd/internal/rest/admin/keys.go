@@ -21,11 +21,11 @@ func Roles() []string {
 		rest.ScopeGate, rest.ScopeFinance}
 }
 
-// keyNameMax is the maximum length of a key's name and of its person's name, in characters.
+// keyNameMax is the maximum length, in characters, of an API key's name and of the name of the person who uses it.
 const keyNameMax = 100
 
-// objectID matches the ID of an event, order, hold or ticket. Such names are rejected for keys: a key's name is the
-// subject of audit entries, which would then appear in the audit log of another organiser's event.
+// objectID matches the ID of an event, order, hold or ticket. An API key must not have such a name. Audit entries about
+// a key use its name as their subject, so they could appear in the audit log of another organiser's event.
 var objectID = regexp.MustCompile(`^(evt|ord|hold|tkt)_[0-9a-f-]{36}$`)
 
 type newKeyBody struct {
@@ -44,7 +44,7 @@ type keyDoc struct {
 	CreatedAt string   `json:"created_at"`
 	EndsAt    string   `json:"ends_at,omitempty"`
 	RevokedAt string   `json:"revoked_at,omitempty"`
-	// Yours marks the caller's own key, and Revocable the keys that the caller may revoke.
+	// Yours is true for the caller's own key. Revocable is true for the keys that the caller may revoke.
 	Yours     bool `json:"yours"`
 	Revocable bool `json:"revocable"`
 	// Key is the secret. It is returned only in the response that creates it.
@@ -157,8 +157,8 @@ func (b *newKeyBody) check(now time.Time) error {
 	return nil
 }
 
-// buildKey returns the requested key. It returns an error if that key would exceed the creating key by in its roles,
-// organiser or expiry.
+// buildKey returns the requested API key. It returns an error if the new key would have more roles, access to more
+// organisers or a later expiry than the key that creates it (the by parameter).
 func (b *newKeyBody) buildKey(by rest.Key) (ledger.APIKey, error) {
 	k := ledger.APIKey{ID: uuid.New(), Name: b.Name.String(), Person: b.Person.String(), Scopes: b.Roles,
 		Organiser: rest.ValueOr(b.Organiser, by.Organiser), EndsAt: rest.ValueOr(b.EndsAt, by.EndsAt)}

@@ -17,7 +17,7 @@ type retryDoc struct {
 	Due int64 `json:"due"`
 }
 
-// RetryOutbox handles POST /admin/outbox/retry. It reschedules outbox calls that have exhausted their retries. It is
+// RetryOutbox handles POST /admin/outbox/retry. It requeues the outbox jobs that have exhausted their retries. It is
 // idempotent, so it needs no Idempotency-Key.
 func (s *Server) RetryOutbox(w http.ResponseWriter, r *http.Request) error {
 	key, err := s.RequireOperatorKey(r, rest.ScopeOps)

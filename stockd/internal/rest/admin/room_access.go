@@ -107,8 +107,8 @@ func (b *roomAccessBody) check(room string) error {
 	return nil
 }
 
-// ChangeRoomAccess handles PATCH /v1/rooms/{room}.
-// It assigns a room, opens it to organisers, or withdraws their access.
+// ChangeRoomAccess handles PATCH /v1/rooms/{room}. It sets the owner of a waiting room, or grants or revokes other
+// organisers' access to the room.
 func (s *Server) ChangeRoomAccess(w http.ResponseWriter, r *http.Request) error {
 	key, err := s.RequireOperatorKey(r, rest.ScopeOps)
 	if err != nil {
@@ -161,7 +161,7 @@ func (b *roomAccessBody) warnings(before, after *ledger.RoomAccess) (list []stri
 	return list
 }
 
-// requireRoomOwner returns an error unless the key is the operator's, or that of the room's owner.
+// requireRoomOwner returns an error unless the API key belongs to the operator or to the organiser who owns the room.
 func (s *Server) requireRoomOwner(ctx context.Context, room string, key rest.Key) error {
 	if key.Organiser == "" {
 		return nil

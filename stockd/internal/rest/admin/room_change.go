@@ -8,7 +8,7 @@ import (
 	"ticketrush/stockd/internal/rest/problem"
 )
 
-// Limits of a waiting room change. They match those that the room's owner enforces.
+// Bounds on the fields of a request that changes a waiting room. The node that owns the room enforces the same bounds.
 const (
 	roomRateMax   = 100_000
 	roomInsideMax = 1_000_000

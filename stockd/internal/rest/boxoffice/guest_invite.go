@@ -150,7 +150,7 @@ func (in *invitation) ownGuests(all []ledger.Guest) []ledger.Guest {
 
 func guestKey(name, email string) string { return strings.ToLower(name + "\n" + email) }
 
-// check validates each guest and the total number of tickets. It does not consult the stock.
+// check validates each guest and the total number of tickets. It does not check availability.
 func (in *invitation) check() {
 	lines := map[string]int{}
 	for _, g := range in.guests {
@@ -167,7 +167,8 @@ func (in *invitation) check() {
 	}
 }
 
-// findRepeats adds an error for each guest who has tickets from an earlier list, unless the request sets again.
+// findRepeats adds an error for each guest who already has tickets from an earlier list, unless the request has the
+// query parameter again=true.
 func (in *invitation) findRepeats(present []ledger.Guest) {
 	listed := map[string]bool{}
 	for _, g := range present {
@@ -194,7 +195,8 @@ func (in *invitation) err() error {
 	return problem.Validation(in.Errors...)
 }
 
-// planGuests plans seats for the guests who have no hold yet. It returns these guests, those with named seats first.
+// planGuests plans seats for the guests who have no hold yet, and returns those guests. Guests who requested specific
+// seats come first.
 func (s *Server) planGuests(ctx context.Context, in *invitation) ([]*guest, error) {
 	waiting := slices.DeleteFunc(slices.Clone(in.guests), func(g *guest) bool { return g.hold != nil })
 	if len(waiting) == 0 {
@@ -212,14 +214,14 @@ func (s *Server) planGuests(ctx context.Context, in *invitation) ([]*guest, erro
 	return waiting, in.err()
 }
 
-// newRequest returns a random idempotency key for one step. Steps are never replayed, because a retry of the list
-// starts over.
+// newRequest returns a random idempotency key for one stock operation. The key need not be reproducible, because a
+// retry of the guest list starts from the beginning.
 func (in *invitation) newRequest() stock.Request {
 	return stock.Request{Scope: in.list.ID, Key: uuid.New(), Fingerprint: in.list.ID}
 }
 
-// holdGuests holds the planned seats. It plans again for guests whose seats a buyer took first, up to inviteRounds
-// times.
+// holdGuests places holds on the planned seats. If a buyer took a guest's seats first, it plans new seats for that
+// guest and retries, up to inviteRounds times.
 func (s *Server) holdGuests(ctx context.Context, in *invitation, waiting []*guest) (err error) {
 	for range inviteRounds {
 		named := 0
@@ -276,7 +278,8 @@ func (s *Server) orderGuests(ctx context.Context, in *invitation) error {
 	return s.Orders.Invite(ctx, list, open, in.key.Person)
 }
 
-// withdrawGuests releases the holds and orders of a failed list. It ignores errors, because they expire anyway.
+// withdrawGuests releases the holds and orders of a guest list that failed. It ignores errors, because the holds and
+// orders expire anyway.
 func (s *Server) withdrawGuests(r *http.Request, in *invitation) {
 	ctx, cancel := rest.DetachContext(r.Context())
 	defer cancel()
@@ -289,8 +292,8 @@ func (s *Server) withdrawGuests(r *http.Request, in *invitation) {
 	})
 }
 
-// writeInvited issues the tickets of a committed list and sends its guests. After an error, a retry issues the
-// remaining tickets.
+// writeInvited issues the tickets of a committed guest list and writes the guests as the response. If it fails, a retry
+// of the request issues the remaining tickets.
 func (s *Server) writeInvited(ctx context.Context, w http.ResponseWriter, in *invitation, status int) error {
 	rules, err := s.Orders.TicketRules(ctx, in.ev.Number)
 	if err != nil {

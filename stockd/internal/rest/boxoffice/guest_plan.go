@@ -13,12 +13,13 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// seating plans how an allocation's free stock is divided among guests. It works on counts before anything is held, so
-// a list that does not fit takes no stock from buyers. The segment owners choose the actual seats later.
+// seating plans how an allocation's free seats and units are divided among guests. It uses only counts and runs before
+// any hold is placed, so a guest list that does not fit never blocks seats for buyers. The nodes that own the segments
+// choose the actual seats later.
 type seating struct {
 	ev         *rest.Event
 	allocation string
-	pools      []*pool                // best first
+	pools      []*pool                // seats before areas, then by descending segment score
 	free       map[stock.SeatID]*pool // nil for wheelchair and companion seats, which must be requested by name
 }
 
@@ -70,13 +71,15 @@ func falseFirst(a, b bool) int {
 	return 1
 }
 
-// byChoice orders the most constrained guests first, so that other guests do not take their seats.
+// byChoice is a comparison function that sorts the most constrained guests first (specific seats, then a section, then
+// fewest categories), so that other guests do not take their seats.
 func byChoice(a, b *guest) int {
 	return cmp.Or(falseFirst(len(a.Seats) == 0, len(b.Seats) == 0), falseFirst(a.Section == "", b.Section == ""),
 		bits.OnesCount64(a.categories)-bits.OnesCount64(b.categories))
 }
 
-// place plans the parts of a guest's hold, and subtracts them from the free stock.
+// place decides which segments supply a guest's tickets, stores the result in g.parts, and subtracts it from the free
+// counts.
 func (s *seating) place(g *guest, f *problem.FieldErrors) {
 	var planned placement.PartList
 	for _, id := range g.seats {
@@ -107,8 +110,8 @@ func (s *seating) place(g *guest, f *problem.FieldErrors) {
 	g.parts = planned.Parts
 }
 
-// best returns the best matching pool that fits the whole party, or else the largest matching one. It returns nil if
-// all of them are empty.
+// best returns the first pool in s.pools that matches the guest's request and has room for the whole party. If there is
+// none, it returns the matching pool with the most free stock, or nil if all matching pools are empty.
 func (s *seating) best(g *guest, party int32) (largest *pool) {
 	for _, p := range s.pools {
 		switch {

@@ -14,7 +14,7 @@ import (
 	"ticketrush/stockd/table"
 )
 
-// guestStatus is the meaning of a cell in a status column.
+// guestStatus is the attendance status that a cell in a guest list's status column expresses.
 type guestStatus int
 
 const (
@@ -123,7 +123,7 @@ func phraseKey(phrase string) string {
 	return cmp.Or(strings.Join(phraseWords(phrase), ""), strings.TrimSuffix(phrase, "\ufe0f"))
 }
 
-// statusRole classifies a column by how it affects attendance.
+// statusRole classifies a guest list column by what its values say about a guest's attendance.
 type statusRole int
 
 const (
@@ -178,8 +178,8 @@ type guestStatuses struct {
 	reported map[string]bool  // columns and values that were already reported as errors
 }
 
-// admit reports whether a line gets tickets. It records an error, which fails the whole table, if a status is
-// ambiguous.
+// admit reports whether the guest on a table row gets tickets, according to the row's status cells. If a status is
+// ambiguous, it records an error, which rejects the whole table.
 func (s *guestStatuses) admit(row *table.Row, columns []*otherColumn, cells []table.Cell) bool {
 	if s.leftOut == nil {
 		s.leftOut, s.reported = map[string][]int{}, map[string]bool{}

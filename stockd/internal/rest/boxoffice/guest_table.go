@@ -40,7 +40,7 @@ var guestHeadings = map[string][]string{
 	"note":     {"notes", "comment", "remark", "notiz", "bemerkung", "company", "organisation", "firma"},
 }
 
-// ambiguousHeadings lists headings that can also be cell values, such as a role or a name.
+// ambiguousHeadings lists column headings that can also occur as cell values, such as "guest".
 var ambiguousHeadings = map[string][]string{
 	"name":      {"attendee", "participant", "teilnehmer", "guest", "gast"},
 	"last name": {"last"},
@@ -73,7 +73,8 @@ type guestTable struct {
 	plusIgnored []int // lines whose companions do not match their tickets
 }
 
-// otherColumn is a column outside the layout. It may hold a status or e-mail addresses.
+// otherColumn is a guest list column whose heading is not a recognized one. It may still hold statuses or e-mail
+// addresses.
 type otherColumn struct {
 	heading   string
 	role      statusRole
@@ -83,8 +84,8 @@ type otherColumn struct {
 	read      bool
 }
 
-// otherColumns returns the columns of a row's unread cells. The headings "Yes" and "No" are status columns only as a
-// pair, because "No" alone is a serial number.
+// otherColumns returns an otherColumn for each cell of a row that the table layout did not recognize. Columns headed
+// "Yes" and "No" count as status columns only if both are present, because "No" alone means a serial number.
 func otherColumns(cells []table.Cell) (columns []*otherColumn) {
 	var yes, no *otherColumn
 	for _, c := range cells {
@@ -181,8 +182,8 @@ func (t *guestTable) add(row *table.Row) {
 // halfNameHeadings lists headings that can mean one half of a name, as in "Vorname, Name" or "Nombre, Apellidos".
 var halfNameHeadings = []string{"name", "nom", "nombre", "nome", "naam", "namn", "navn", "名前", "الاسم"}
 
-// name returns the guest's name. First and last name take precedence over a column that disagrees with them, which
-// usually names a companion.
+// name returns the guest's name. If the full-name column disagrees with the first and last name columns, the first and
+// last name are used, because the full-name column then usually names a companion.
 func (t *guestTable) name(row *table.Row) rest.Text {
 	first, whole, last := row.Text("first name"), row.Text("name"), row.Text("last name")
 	split := row.Has("first name") && row.Has("last name")
@@ -212,7 +213,8 @@ func (t *guestTable) name(row *table.Row) rest.Text {
 	return fullName(first, whole, last)
 }
 
-// containsName reports whether whole has all words of first and last, or is the two without a space.
+// containsName reports whether a full name contains every word of the first and last name, or equals the two names
+// joined without a space.
 func containsName(whole, first, last string) bool {
 	has := phraseWords(whole)
 	joined := strings.Join(has, "")
@@ -220,7 +222,8 @@ func containsName(whole, first, last string) bool {
 		!slices.ContainsFunc(phraseWords(first+" "+last), func(word string) bool { return !slices.Contains(has, word) })
 }
 
-// fullName joins the name columns. Next to first or last, name may be either the other half or the full name.
+// fullName builds a full name from the "first name", "name" and "last name" columns. If a first or last name is given,
+// the "name" column may hold either the missing half or the full name.
 func fullName(first, name, last string) rest.Text {
 	if name != "" && (first != "" && strings.HasPrefix(name, first+" ") ||
 		last != "" && strings.HasSuffix(name, " "+last)) {
@@ -229,7 +232,8 @@ func fullName(first, name, last string) rest.Text {
 	return oneLine(rest.Text(first + " " + name + " " + last))
 }
 
-// tickets returns a line's number of tickets, or nil if it gives none. The tickets column includes companions.
+// tickets returns the number of tickets that a table row requests, or nil if the row states none. The "tickets" column
+// already includes companions.
 func (t *guestTable) tickets(row *table.Row) *int64 {
 	plus := table.Digits(row.Text("plus"))
 	switch statusOf(plus) {
@@ -290,14 +294,14 @@ func (t *guestTable) finish() {
 
 var (
 	emailLike = regexp.MustCompile(`[^\s@/]@[^\s@/]+\.\pL{2,}>?$`)
-	// otherPerson matches the words of a heading whose addresses are probably not those of the guests.
+	// otherPerson matches the heading of a column whose e-mail addresses probably belong to someone other than the guest.
 	otherPerson = regexp.MustCompile(`\b(by|von|durch|par|por|door|przez|host|inviter|referrer|sponsor|owner|manager|` +
 		`assistant|agent|organi[sz]er|buyer|purchaser|billing|companion|partner|spouse|parent|emergency|plus|cc|` +
 		`gastgeber|ansprechpartner|begleit\w*)\b`)
 )
 
-// findAddresses detects the e-mail column by its content if no heading names one. If the choice is ambiguous it only
-// warns, because tickets are mailed to these addresses.
+// findAddresses detects the e-mail column by its content if no column has an e-mail heading. If the column is
+// ambiguous, it adds a warning instead of guessing, because tickets are sent to these addresses.
 func (t *guestTable) findAddresses() {
 	if slices.ContainsFunc(t.guests, func(g *guest) bool { return g.Email != "" }) {
 		return

@@ -41,7 +41,7 @@ type GuestDoc struct {
 	PDF     string   `json:"pdf,omitempty"`
 }
 
-// siteOf validates and returns the site query parameter, which is the origin of order links.
+// siteOf validates and returns the "site" query parameter, which is the URL origin to use in order links.
 func siteOf(r *http.Request) (string, error) {
 	site := strings.TrimSuffix(r.URL.Query().Get("site"), "/")
 	if u, err := url.Parse(site); site != "" && (err != nil || u.Host == "" || len(site) > 300 ||
@@ -51,8 +51,8 @@ func siteOf(r *http.Request) (string, error) {
 	return site, nil
 }
 
-// guestsDoc returns the guests who have tickets, with order links issued to the credential by. If door is true, it
-// omits the links and e-mail addresses.
+// guestsDoc returns the guests who have tickets, with order links issued for the caller's credential. If the door
+// parameter is true, it omits the links and e-mail addresses.
 func (s *Server) guestsDoc(ev *rest.Event, guests []ledger.Guest, site string, door bool,
 	by rest.Credential) GuestsDoc {
 	doc := GuestsDoc{Event: rest.PrefixEvent + ev.ID.String(), Guests: []GuestDoc{}}
@@ -99,7 +99,7 @@ func (s *Server) ListGuests(w http.ResponseWriter, r *http.Request) error {
 	alphabet := collate.New(language.Und, collate.Numeric)
 	slices.SortStableFunc(guests, func(a, b ledger.Guest) int { return alphabet.CompareString(a.Name, b.Name) })
 	door := view == "door" || !key.HasScope(rest.ScopeSupport)
-	// A key that may invite guests also sends them their links, so those links must outlast the key.
+	// An API key that may invite guests also sends them their links, so those links must stay valid after the key expires.
 	by := rest.Credential{Key: &key, Buyer: key.HasScope(rest.ScopeBoxOffice)}
 	doc := s.guestsDoc(ev, guests, site, door, by)
 	if !door && len(doc.Guests) > 0 {

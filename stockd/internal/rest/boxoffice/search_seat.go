@@ -79,7 +79,9 @@ func (p *seatQuery) key(name string) string {
 	return key
 }
 
-// within returns the remainder of each reading that starts with the ID or name of the segment's section.
+// within returns the row and seat keys to look up in a segment. They are the query's candidate keys that start with the
+// ID or name of the segment's section, with that prefix removed. A query that names no section applies to every
+// segment.
 func (p *seatQuery) within(seg *node.Segment) (rests []string) {
 	if p.anywhere != "" {
 		return []string{p.anywhere}

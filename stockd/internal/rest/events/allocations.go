@@ -52,7 +52,7 @@ func newAllocationDoc(ev *rest.Event, a node.Allocation, all ledger.Stock) alloc
 	return doc
 }
 
-// addSeats adds the seat labels of every allocation except public, and the states of all seats.
+// addSeats adds the seat labels of every allocation except the "public" one, and the states of all seats.
 func (doc *AllocationsDoc) addSeats(ev *rest.Event, all ledger.Stock) {
 	doc.Seats = map[string]string{}
 	for i := 1; i < len(doc.Allocations); i++ {
@@ -105,7 +105,8 @@ var errAllocationsFull = problem.FieldError{Pointer: "name",
 	Detail: fmt.Sprintf("An event can have at most %d allocations besides public. Use an existing one.",
 		stock.AllocationsMax-1)}
 
-// resolve validates the body and returns the named allocation before the change. Access is empty for a new allocation.
+// resolve validates the body and returns the named allocation as it is before the change. If the allocation does not
+// exist yet, its Access field is empty.
 func (b *allocationBody) resolve(ev *rest.Event, name rest.Text) (node.Allocation, error) {
 	f := checkReason(b.Reason)
 	a, found := ev.FindAllocation(name.String())

@@ -132,8 +132,8 @@ func (s *Server) RevokeCodes(w http.ResponseWriter, r *http.Request) error {
 	return rest.WriteJSON(w, http.StatusOK, map[string]int64{"revoked": n})
 }
 
-// selectRevocation returns the normalized code that the request names, or "" for the whole batch, and the number of
-// codes that would be revoked.
+// selectRevocation returns the normalized sale code that the request revokes, or "" if it revokes the whole batch. It
+// also returns the number of codes that would be revoked.
 func (s *Server) selectRevocation(r *http.Request, ev *rest.Event, batch *ledger.CodeBatch) (plain string, n int64,
 	err error) {
 	if !r.URL.Query().Has("code") {

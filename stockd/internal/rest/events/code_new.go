@@ -27,7 +27,8 @@ type codesBody struct {
 	Reason rest.Text `json:"reason,omitempty"`
 }
 
-// newBatch is a validated code batch that is not stored yet. plains holds the normalized form of each code.
+// newBatch is a validated batch of sale codes that is not stored yet. The plains field holds the normalized form of
+// each code.
 type newBatch struct {
 	ledger.CodeBatch
 	codes, plains []string

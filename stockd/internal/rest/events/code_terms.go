@@ -78,7 +78,8 @@ func (s *Server) belowMinimum(ev *rest.Event, t *ledger.CodeTerms, pointer strin
 	return f
 }
 
-// checkDiscounts rejects a change of prices or access after which a valid code would make an order that cannot be paid.
+// checkDiscounts rejects a change to an event's prices or ticket type access if a valid sale code would then discount a
+// ticket below the payment providers' minimum amount.
 func (s *Server) checkDiscounts(ctx context.Context, ev, next *rest.Event) error {
 	minimum, _ := s.Orders.LeastPayment(ev.Currency)
 	if minimum == 0 || slices.Equal(ev.Tiers, next.Tiers) && slices.Equal(ev.TypeAccess, next.TypeAccess) {

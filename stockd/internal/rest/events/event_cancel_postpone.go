@@ -41,8 +41,8 @@ type CancellationDoc struct {
 	Currency   string `json:"currency"`
 }
 
-// endProblem returns an IllegalTransition problem if err reports that the event is cancelled or its revenue is
-// recognised. It returns other errors unchanged.
+// endProblem returns an IllegalTransition problem if err means that the event is already cancelled, or that its revenue
+// has already been recognised in the accounts. It returns other errors unchanged.
 func endProblem(err error, action string) error {
 	var from string
 	switch {
@@ -123,8 +123,8 @@ func (s *Server) cancellation(r *http.Request, ev *rest.Event) (CancellationDoc,
 	return doc, err
 }
 
-// withNewTimes returns the event after a postponement. Unless to sets them, its end and its end of sale shift by the
-// same amount as its start.
+// withNewTimes returns a copy of the event with the times of a postponement. If the new times omit the event's end or
+// the end of its sale, these move by the same amount as the start.
 func withNewTimes(ev *rest.Event, to node.EventTimes) rest.Event {
 	moved := func(sent, old time.Time) time.Time {
 		if sent.IsZero() && !old.IsZero() {

@@ -101,8 +101,9 @@ func (s *Server) writeChange(w http.ResponseWriter, ev *rest.Event, changes []le
 	return rest.WriteJSON(w, http.StatusOK, doc)
 }
 
-// replayOrConflict handles a change that is based on an old version of the event. If the same request made one of the
-// later changes, it replays that response. Otherwise it returns a StaleVersion problem that lists those changes.
+// replayOrConflict handles a change request that is based on an outdated version of the event. If the request is a
+// retry of a change made since that version, it replays the original response. Otherwise it returns a StaleVersion
+// problem that lists the changes since that version.
 func (s *Server) replayOrConflict(w http.ResponseWriter, r *http.Request, ev *rest.Event, version int32,
 	mine *ledger.EventChange) error {
 	changes, err := s.Node.EventChanges(r.Context(), ev.Number, version)
@@ -147,7 +148,8 @@ func changeDetail(differences []ledger.Difference) string {
 	return strings.Join(words, ", ")
 }
 
-// sameAsCreated reports whether want matches the event as it was created, before any later changes.
+// sameAsCreated reports whether a create request matches the event as it was originally created, before any later
+// changes.
 func (s *Server) sameAsCreated(ctx context.Context, ev *rest.Event, want *newEvent) (bool, error) {
 	if sameEvent(ev, want) {
 		return true, nil

@@ -73,13 +73,14 @@ func (s *Server) planChange(ev *rest.Event,
 	return next, change, nil
 }
 
-// startsNewTerms reports whether existing holds must keep the terms from before a change.
+// startsNewTerms reports whether changing ev to next starts a new version of the event's prices and refund terms.
+// Existing holds keep the previous version.
 func startsNewTerms(ev, next *rest.Event) bool {
 	return !slices.Equal(ev.Tiers, next.Tiers) || next.RefundsUntil.Before(ev.RefundsUntil)
 }
 
-// checkChange validates the result of an edit or a postponement. It tolerates contradictions that a stored event
-// already had, but never in a new refunds_until.
+// checkChange validates the event that results from an edit or a postponement. It ignores conflicting settings that the
+// stored event already had, except that a changed refunds_until must always be valid.
 func (s *Server) checkChange(ev, next *rest.Event) (f problem.FieldErrors) {
 	if startsNewTerms(ev, next) && len(ev.Former) >= termsMax {
 		f.Add("/prices", "The event has reached the limit of %d changes to its prices and refund terms.", termsMax)

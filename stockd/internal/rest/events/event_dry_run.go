@@ -10,8 +10,8 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// dryOrKeyed reports whether a write is a dry run, and requires an Idempotency-Key if it is not. A node of an earlier
-// version ignores dry_run but requires the key, so a dry run without one is safe during an upgrade.
+// dryOrKeyed reports whether a write is a dry run. Any other write must have an Idempotency-Key. A dry run without that
+// header is safe during an upgrade: an older node ignores dry_run, but rejects the request for the missing header.
 func dryOrKeyed(r *http.Request) (dry bool, err error) {
 	if dry, err = rest.IsDryRun(r); err == nil && !dry {
 		_, err = rest.IdempotencyKey(r)
@@ -19,7 +19,8 @@ func dryOrKeyed(r *http.Request) (dry bool, err error) {
 	return dry, err
 }
 
-// checkCategories rejects the categories field unless a dry run uses it in place of a chart that is not imported yet.
+// checkCategories rejects the "categories" field, except in a dry run that uses it instead of a seating chart that has
+// not been imported yet.
 func (b *EventBody) checkCategories(dry bool) error {
 	if b.Categories != nil && (!dry || b.Chart != "" || len(b.Categories) > stock.CategoriesMax) {
 		return problem.InvalidField("/categories",

@@ -65,7 +65,8 @@ var (
 	currencyPattern = regexp.MustCompile(`^[A-Z]{3}$`)
 )
 
-// setOrganiser assigns the event to the key's organiser, if it has one. It rejects a body that names another.
+// setOrganiser assigns the event to the API key's organiser, if the key has one. It rejects a body that names a
+// different organiser.
 func (b *EventBody) setOrganiser(key rest.Key) error {
 	if key.Organiser == "" || b.Organiser == key.Organiser {
 		return nil
@@ -224,8 +225,9 @@ func seconds(n *int64, otherwise int64) time.Duration {
 	return time.Duration(*n) * time.Second
 }
 
-// contradictions returns the errors in settings that conflict with each other. Events created by earlier versions may
-// have such settings, so callers ignore them when an existing event is sent again.
+// contradictions returns a field error for each event setting that conflicts with another. Events created by earlier
+// releases may have such settings, so callers ignore these errors when a create request for an existing event is
+// repeated.
 func (s *Server) contradictions(ev *rest.Event) (f problem.FieldErrors) {
 	checkTimes(ev, &f)
 	if ev.Limits[stock.DimensionTid] > 0 && ev.Room == "" {
@@ -254,7 +256,8 @@ func (s *Server) checkMinimum(ev *rest.Event, pointer string, f *problem.FieldEr
 	}
 }
 
-// warnOfCents warns if the prices are so low that major units were probably sent as minor units.
+// warnOfCents warns if the prices are so low that the client probably sent major units (euros) where minor units
+// (cents) are expected.
 func (b *EventBody) warnOfCents(ev *rest.Event, warn func(string, ...any)) {
 	var highest int64
 	for i, t := range ev.Tiers {

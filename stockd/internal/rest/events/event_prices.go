@@ -46,8 +46,8 @@ func hasTier(list []node.Tier, tier node.Tier) bool {
 	return slices.ContainsFunc(list, func(t node.Tier) bool { return compareTiers(t, tier) == 0 })
 }
 
-// readPrices converts prices to tiers, with indexes for names and amounts in minor units. An omitted amount keeps the
-// event's current value.
+// readPrices converts the prices of a request to node.Tier values: category and ticket type names become indexes, and
+// amounts become minor units. An omitted amount keeps the event's current value.
 func readPrices(ev *rest.Event, prices []priceBody, f *problem.FieldErrors) (tiers []node.Tier) {
 	for i, p := range prices {
 		at := "/prices/" + strconv.Itoa(i)

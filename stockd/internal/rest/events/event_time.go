@@ -83,7 +83,7 @@ func (b *EventBody) warnOfOffsets(ev *rest.Event, warn func(string, ...any)) {
 }
 
 // keptTimeWarnings returns a warning for each time in a repeated create request that differs from the stored event.
-// These times can be edited after creation, so a difference does not make it another event.
+// These times can be edited after creation, so the request still counts as a retry and the stored times are kept.
 func keptTimeWarnings(ev *rest.Event, sent *rest.Event) (list []string) {
 	for _, m := range []struct {
 		name      string

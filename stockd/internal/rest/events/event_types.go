@@ -55,8 +55,9 @@ func warnOfHidden(ev *rest.Event, warn func(string, ...any)) {
 	}
 }
 
-// visibleEvent returns the event as the caller may see it, and sets the caching headers. shared reports whether this is
-// the public view. Only that view is sent with cache as its Cache-Control; others get no-store.
+// visibleEvent returns the event as the caller may see it, and sets the caching headers. The shared result reports
+// whether this is the public view. The public view gets the cache parameter as its Cache-Control header; all other
+// views get no-store.
 func (s *Server) visibleEvent(w http.ResponseWriter, r *http.Request, ev *rest.Event,
 	cache string) (_ *rest.Event, shared bool,
 	err error) {

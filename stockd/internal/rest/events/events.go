@@ -221,7 +221,8 @@ func (s *Server) replayEvent(w http.ResponseWriter, r *http.Request, want *newEv
 	}
 }
 
-// sameEvent reports whether the event matches the request o. It ignores the state and the times after the start.
+// sameEvent reports whether a stored event matches the create request o. It ignores the event's state, and compares no
+// times other than the start and the opening of the sale.
 func sameEvent(ev *rest.Event, o *newEvent) bool {
 	at := func(t time.Time) int64 { return t.UnixMicro() } // the ledger's precision
 	tiers := func(list []node.Tier) []node.Tier { return slices.SortedFunc(slices.Values(list), compareTiers) }
@@ -254,7 +255,8 @@ func ifMatch(r *http.Request, ev *rest.Event) (int32, error) {
 	return int32(version), nil
 }
 
-// totalCapacity returns the event's capacity that is for sale, and the capacity of the categories without a price.
+// totalCapacity returns the event's capacity that is for sale, and the capacity that is not for sale because its
+// category has no price.
 func totalCapacity(ev *rest.Event) (sold, unsold int) {
 	for _, s := range ev.Segments {
 		sold, unsold = sold+int(s.Capacity-s.Unsold), unsold+int(s.Unsold)

@@ -28,7 +28,7 @@ func limitsOf(ev *rest.Event) limitsDoc {
 	return limitsDoc{ev.Limits[stock.DimensionTid], ev.Limits[stock.DimensionAccount], ev.Limits[stock.DimensionDocument]}
 }
 
-// all returns the limits by dimension.
+// all returns the purchase limits, keyed by what they count: visitor, account or identity document.
 func (b *limitsBody) all() map[stock.Dimension]*int32 {
 	return map[stock.Dimension]*int32{stock.DimensionTid: b.Tid, stock.DimensionAccount: b.Account,
 		stock.DimensionDocument: b.Document}
@@ -42,8 +42,9 @@ func (b *limitsBody) check(f *problem.FieldErrors) {
 	}
 }
 
-// resolve returns the limits of a new event with the given waiting room, including the default per visitor. A limit per
-// account also counts per visitor, so it replaces the default, unless there is also a limit per document.
+// resolve returns the purchase limits of a new event. If the event has a waiting room and the request sets no limit per
+// visitor, limitDefault applies. The exception is an event with a limit per account and none per document: the account
+// limit is also enforced per visitor, so no default is needed.
 func (b *limitsBody) resolve(room string) (limits stock.Limits) {
 	for d, n := range b.all() {
 		limits[d] = rest.ValueOr(n, 0)
@@ -54,8 +55,8 @@ func (b *limitsBody) resolve(room string) (limits stock.Limits) {
 	return limits
 }
 
-// matches reports whether a stored event has these limits. An omitted limit matches any value, so that a retry also
-// matches an event that an earlier version stored without the default.
+// matches reports whether a stored event has the requested limits. An omitted limit matches any value, so that a retry
+// also matches an event that an earlier release stored without the default limit.
 func (b *limitsBody) matches(ev *rest.Event) bool {
 	for d, n := range b.all() {
 		if n != nil && *n != ev.Limits[d] {

@@ -40,7 +40,8 @@ type selection struct {
 	unpriced   uint64 // mask of the categories that are skipped because they have no price
 	whole      bool   // the request names no seats, rows, sections or area
 	seats      map[stock.SeatID]bool
-	// rows and sections hold the requested names. The steps method sets those that the event has to true.
+	// rows and sections have the requested names as keys. The steps method sets a value to true if the event has a row or
+	// section of that name.
 	rows, sections map[string]bool
 }
 
@@ -144,7 +145,7 @@ func (b *moveBody) resolvePlaces(ev *rest.Event, sel *selection, f *problem.Fiel
 	}
 }
 
-// markFound reports whether name is a key of names, and if so sets its value to true.
+// markFound reports whether the map contains the name, and if so sets its value to true.
 func markFound(names map[string]bool, name string) bool {
 	name = rest.Text(name).String()
 	_, ok := names[name]
@@ -154,8 +155,8 @@ func markFound(names map[string]bool, name string) bool {
 	return ok
 }
 
-// steps returns a move step for each segment with selected stock. Seated segments come before areas, and both are
-// sorted best first.
+// steps returns one move step for each segment that has selected stock. Seated segments come before areas, and each
+// group is sorted by descending segment score.
 func (sel *selection) steps(ev *rest.Event) []owner.MoveStep {
 	var seated, areas []owner.MoveStep
 	var named uint64 // mask of the categories of the selected seats and areas
@@ -186,7 +187,7 @@ func (sel *selection) steps(ev *rest.Event) []owner.MoveStep {
 	return append(seated, areas...)
 }
 
-// survey is the result of comparing a selection with the current stock.
+// survey is the result of checking which of the stock selected for an allocation move can move now.
 type survey struct {
 	steps []owner.MoveStep // the steps that have free stock
 	// Counts of the selected stock that is movable, held or sold, in a third allocation, or already in the target.

@@ -135,7 +135,8 @@ func (s *Server) planMove(ctx context.Context, ev *rest.Event, body *moveBody) (
 	return m, nil
 }
 
-// stockFor finishes the event's running moves, and then returns the stock of the segments in steps.
+// stockFor finishes the event's running allocation moves, and then returns the stock of the segments that the given
+// steps affect.
 func (s *Server) stockFor(ctx context.Context, ev *rest.Event, steps []owner.MoveStep) (ledger.Stock, error) {
 	if err := s.Node.FinishMoves(ctx, ev.Number); err != nil {
 		return nil, err

@@ -29,7 +29,8 @@ func (s *Server) requireRoom(ctx context.Context, room, organiser string) error 
 	return err
 }
 
-// requirePlaces returns an error if a sale code's issuer has no access to the event's room.
+// requirePlaces returns an error if a sale code cannot grant queue places, because the organiser who issued it has no
+// access to the event's waiting room.
 func (s *Server) requirePlaces(ctx context.Context, ev *rest.Event, code *ledger.Code) error {
 	access, err := s.RoomAccess(ctx, ev.Room)
 	if err != nil {
@@ -43,8 +44,8 @@ func (s *Server) requirePlaces(ctx context.Context, ev *rest.Event, code *ledger
 	return nil
 }
 
-// roomWarnings returns warnings about the effects on room access when the operator attaches an event to a room. before
-// is the room's previous state.
+// roomWarnings returns warnings about how room access is affected when the operator attaches an event to a waiting
+// room. The before parameter is the room's previous state.
 func (s *Server) roomWarnings(want *newEvent, before *ledger.RoomAccess) (list []string) {
 	if before == nil || want.byOrganiser {
 		return nil

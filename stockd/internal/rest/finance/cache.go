@@ -34,11 +34,11 @@ type overviewLoad struct {
 	err      error
 }
 
-// loadTimeout limits an overviewLoad. A load continues after the waiting requests have timed out, so that a later
-// request can use its result.
+// loadTimeout limits the duration of an overviewLoad. A load continues after the requests that wait for it have timed
+// out, so that a later request can use its result.
 const loadTimeout = 10 * time.Minute
 
-// NewReports returns the reports that are read from desk.
+// NewReports returns a Reports that reads its data from the finance service.
 func NewReports(desk *finance.Service) *Reports {
 	return &Reports{source: desk, ReadOverview: desk.Overview, ReadDetail: desk.Detail, Export: desk.Export,
 		organisers: map[string]*Reports{}}
@@ -71,7 +71,8 @@ func (b *Reports) overview(ctx context.Context) (*finance.Overview, error) {
 	}
 }
 
-// cachedOrLoad returns either the cached overview or the load in flight, which it starts if necessary.
+// cachedOrLoad returns the cached overview if it is fresh. Otherwise it returns the load in flight, starting one if
+// necessary.
 func (b *Reports) cachedOrLoad(ctx context.Context) (*overviewLoad, *finance.Overview) {
 	b.mu.Lock()
 	defer b.mu.Unlock()

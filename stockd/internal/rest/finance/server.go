@@ -13,7 +13,7 @@ type Server struct {
 	Reports *Reports
 }
 
-// New returns a Server that reads from desk. If desk is nil, all requests are rejected.
+// New returns a Server that reads from the finance service. If the service is nil, all requests are rejected.
 func New(shared *rest.Shared, desk *finance.Service) *Server {
 	s := &Server{Shared: shared}
 	if desk != nil {

@@ -21,8 +21,8 @@ import (
 // AvailabilityType is the media type of the binary availability format.
 const AvailabilityType = "application/vnd.ticketrush.avail"
 
-// snapshotTTL is how long a snapshot is cached. Any number of polling clients cause at most five queries per second to
-// the owners.
+// snapshotTTL is how long an availability snapshot is cached. However many clients poll, the nodes that own the
+// segments receive at most five queries per second.
 const snapshotTTL = 200 * time.Millisecond
 
 type segmentCounts struct {
@@ -63,8 +63,8 @@ type snapshot struct {
 	count map[stock.SegmentNo]int    // number of seats per segment
 }
 
-// snapshotCache holds the latest snapshot for each event and set of allocations. It needs no eviction, because only
-// organisers can create either.
+// snapshotCache holds the latest availability snapshot for each event and set of allocations. It needs no eviction,
+// because only organisers can create events and allocations.
 type snapshotCache struct {
 	mu  sync.Mutex
 	all map[snapshotKey]*snapshotCell // guarded by mu
@@ -93,7 +93,8 @@ func (c *snapshotCache) cell(key snapshotKey) *snapshotCell {
 	return c.all[key]
 }
 
-// snapshot returns the event's availability, cached for snapshotTTL. Concurrent requests share one refresh.
+// snapshot returns the event's availability, cached for snapshotTTL. When the cached value has expired, concurrent
+// requests share one reload.
 func (s *Server) snapshot(ctx context.Context, ev *rest.Event, seats bool, allocations uint64) (*snapshot, error) {
 	cell := s.snaps.cell(snapshotKey{ev.Number, seats, allocations})
 	cell.mu.Lock()
@@ -318,8 +319,8 @@ func (snap *snapshot) write(w http.ResponseWriter, r *http.Request, binaryForm b
 	return nil
 }
 
-// wantsBinary reports whether the Accept header names the binary format. It returns an error if the header allows
-// neither that nor JSON.
+// wantsBinary reports whether the Accept header requests the binary availability format. It returns an error if the
+// header accepts neither the binary format nor JSON.
 func wantsBinary(r *http.Request) (bool, error) {
 	accept := r.Header.Get("Accept")
 	if strings.Contains(accept, AvailabilityType) {
@@ -332,7 +333,8 @@ func wantsBinary(r *http.Request) (bool, error) {
 	return false, problem.New(problem.NotAcceptable, "Accept application/json or "+AvailabilityType+".")
 }
 
-// counts returns the counts of the given allocations by segment, when they were taken, and whether they are stale.
+// counts returns the stock counts of the given allocations by segment. It also returns the time of the counts and
+// whether they are stale.
 func (s *Server) counts(ev *rest.Event,
 	allocations uint64) (counts map[stock.SegmentNo]stock.Counts, asOf time.Time, stale bool) {
 	counts, asOf, stale = s.Node.CountsIn(ev.Number, allocations)

@@ -23,8 +23,8 @@ type caller struct {
 	tid      [16]byte  // visitor ID
 	edition  uint16    // edition of the room that rank refers to
 	rank     uint64
-	// account is the buyer's account name on the organiser's site. accountKey is its pseudonym, and documents holds the
-	// pseudonym of each ticket's identity document.
+	// The account field is the buyer's account name on the organiser's site, and accountKey is its pseudonym. The
+	// documents field holds the pseudonym of each ticket's identity document.
 	account    string
 	accountKey uuid.UUID
 	documents  []uuid.UUID
@@ -32,8 +32,9 @@ type caller struct {
 	discount   stock.Discount // from the sale code
 }
 
-// identifyCaller authenticates a hold request by its API key or its pass for the event's room. An event without a room
-// requires neither, but then the Idempotency-Key must be a random UUID, because all clients share one scope.
+// identifyCaller authenticates a hold request by its API key or by its pass for the event's waiting room. An event
+// without a room requires neither. The Idempotency-Key must then be a random UUID, because all anonymous clients share
+// one key namespace.
 func (s *Server) identifyCaller(r *http.Request, ev *rest.Event) (caller, error) {
 	if key, ok, err := s.LookupKey(r); err != nil {
 		return caller{}, err
@@ -80,7 +81,7 @@ func (s *Server) keyCaller(r *http.Request, ev *rest.Event, key *rest.Key) (call
 	return c, nil
 }
 
-// unrestricted reports whether the caller is an API key that acts for no visitor.
+// unrestricted reports whether the caller uses an API key without a visitor's pass.
 func (c *caller) unrestricted() bool { return c.key != nil && !c.admitted }
 
 // limitWarnings returns a warning for each purchase limit that could not be applied to a request with an API key. code
@@ -178,8 +179,8 @@ func (s *Server) addQuotas(c *caller, ev *rest.Event, tickets int) error {
 		c.quotas = append(c.quotas, stock.Quota{Dimension: stock.DimensionAccount, Key: c.accountKey,
 			Limit: perAccount})
 	}
-	// Apply the account limit per visitor too, or one pass could buy the limit once for each account. The ledger reports
-	// the first exceeded limit, so this quota comes after the account's own.
+	// Apply the account limit per visitor too. Otherwise a visitor with one pass could buy up to the limit with each of
+	// several accounts. The ledger reports the first exceeded limit, so this quota is listed after the account quota.
 	if perVisitor == 0 {
 		countVisitor(perAccount)
 	}
@@ -199,8 +200,8 @@ func (s *Server) addQuotas(c *caller, ev *rest.Event, tickets int) error {
 	return nil
 }
 
-// maySell returns an error unless the caller may create a hold now. A key that acts for a visitor is bound by the
-// online sale times, whatever its roles. Errors for staff include the remedy.
+// maySell returns an error unless the caller may create a hold now. An API key that comes with a visitor's pass is
+// subject to the online sale times, regardless of its roles. Errors for staff include the remedy.
 func (c *caller) maySell(ev *rest.Event, now time.Time) error {
 	if c.key == nil || c.admitted {
 		return ev.OnSale(now)

@@ -60,8 +60,8 @@ func (s *Server) CreateHold(w http.ResponseWriter, r *http.Request) error {
 	return s.writeHold(w, r, ev, done)
 }
 
-// applySegment restricts the request to the segment in the query, if any. It returns a WrongNode problem if a direct
-// client should have called another node.
+// applySegment restricts the hold request to the segment named in the query string, if any. It returns a WrongNode
+// problem if the client routes its own requests and should have called another node.
 func (s *Server) applySegment(r *http.Request, ev *rest.Event, want *placement.Request) error {
 	text := r.URL.Query().Get("segment")
 	if text != "" {
@@ -89,7 +89,8 @@ func (s *Server) applySegment(r *http.Request, ev *rest.Event, want *placement.R
 	return nil
 }
 
-// holdResult is a hold that was created by this request or, if replay is set, by an earlier one with the same key.
+// holdResult is the hold that a request created. If the replay field is set, an earlier request with the same
+// idempotency key created it.
 type holdResult struct {
 	answer   stock.Answer
 	replay   bool
@@ -114,7 +115,8 @@ func (s *Server) placeHold(ctx context.Context, ev *rest.Event, want placement.R
 	return heldOrProblem(ev, result)
 }
 
-// replayHold returns the result of an earlier request with the caller's idempotency key, or rejection if there is none.
+// replayHold returns the result of an earlier request with the caller's idempotency key. If there was no such request,
+// it returns the rejection that was passed in.
 func (s *Server) replayHold(ctx context.Context, ev *rest.Event, caller placement.Caller,
 	rejection error) (holdResult, error) {
 	result, found, err := s.placer.Replay(ctx, PlacementEvent(ev), caller)

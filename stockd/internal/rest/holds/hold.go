@@ -52,12 +52,12 @@ func (s *Server) holdDoc(ev *rest.Event, h *stock.HoldView) holdDoc {
 	return doc
 }
 
-// holdCookieGrace is how long a hold's cookie outlasts its maximum deadline, because the shop returns to the hold while
-// the order is being paid.
+// holdCookieGrace is how long a hold's cookie stays valid after the hold's maximum deadline. The shop still reads the
+// hold while the order is being paid.
 const holdCookieGrace = time.Hour
 
-// rungTogether is the last rung (fallback level) of the best-available search that yields adjacent seats. Rung 1 leaves
-// no single seat empty, and rung 2 leaves one.
+// rungTogether is the highest fallback level ("rung") of the best-available search that still yields adjacent seats.
+// Level 1 leaves no isolated empty seat, and level 2 leaves one.
 const rungTogether = 2
 
 // writeHold sends a new or replayed hold and sets its token cookie.
@@ -80,8 +80,8 @@ func (s *Server) writeHold(w http.ResponseWriter, r *http.Request, ev *rest.Even
 	return rest.WriteJSON(w, http.StatusCreated, doc)
 }
 
-// seatsAdjacent reports whether a hold's seats are side by side. It uses the rung for best-available seats, and checks
-// for consecutive indexes for named seats.
+// seatsAdjacent reports whether a hold's seats are side by side. For best-available seats it uses the fallback level
+// that the search reached. For seats that the buyer chose, it checks that their indexes are consecutive.
 func (s *Server) seatsAdjacent(ev *rest.Event, a stock.Answer) bool {
 	if a.Hold.Wide() {
 		return false

@@ -26,8 +26,8 @@ func newProxy(dial func(ctx context.Context, network, addr string) (net.Conn, er
 	}}
 }
 
-// atEventNode proxies a read to the node that aggregates the event's availability. It calls local instead if that is
-// this node, if the request was already forwarded, or if that node is unreachable.
+// atEventNode proxies a read to the node that aggregates the event's availability. It calls the local function instead
+// if this node is the aggregator, if the request was already forwarded, or if the aggregator is unreachable.
 func (s *Server) atEventNode(w http.ResponseWriter, r *http.Request, ev *rest.Event, local func() error) error {
 	owner, self := s.Node.EventNode(ev.Number)
 	if self || owner.APIAddr == "" || r.Header.Get("X-Stockd-Hop") != "" {

@@ -131,7 +131,8 @@ func resolveSeat(it *itemBody, at string, typ int16, ev *rest.Event, all *placem
 	p.Ask.Seats = append(p.Ask.Seats, stock.SeatAsk{Seat: id, Type: typ})
 }
 
-// resolveUnits adds an item's area units to all, and counts them in units.
+// resolveUnits adds the general admission units that an item requests to the part list, and adds their number to
+// *units.
 func resolveUnits(it *itemBody, at string, typ int16, ev *rest.Event, all *placement.PartList, units *int32,
 	f *problem.FieldErrors) {
 	area := ev.FindSection(*it.Area, true)

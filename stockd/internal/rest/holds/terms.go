@@ -46,8 +46,9 @@ func (c *caller) addCode(code *ledger.Code) error {
 	return nil
 }
 
-// replayOrReject handles a hold request that is invalid under the event's current terms. If it is a retry of a request
-// from before the terms changed, it gets the original response; otherwise it fails with rejection.
+// replayOrReject handles a hold request that is invalid under the event's current prices and terms. A retry of a
+// request from before the terms changed gets the original response. Any other request fails with the rejection that was
+// passed in.
 func (s *Server) replayOrReject(w http.ResponseWriter, r *http.Request, ev *rest.Event, c caller, body HoldBody,
 	rejection error) error {
 	if len(ev.Former) == 0 && len(ev.TypeAccess) == 0 && r.Header.Get(rest.SaleCodeHeader) == "" {

@@ -40,7 +40,8 @@ func (b *PaymentBody) checkDesk(f *problem.FieldErrors) {
 	}
 }
 
-// payAtDesk records a box office payment that the key's person has taken. It rejects buyers, whose key is nil.
+// payAtDesk records a payment that a staff member, identified by the API key, has taken at the box office. It rejects
+// requests from buyers, for which the key is nil.
 func (s *Server) payAtDesk(w http.ResponseWriter, r *http.Request, o *ledger.Order, key *rest.Key, body *PaymentBody,
 	request uuid.UUID, dry bool) error {
 	if key == nil {

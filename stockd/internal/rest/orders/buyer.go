@@ -36,7 +36,8 @@ func (s *Server) CorrectAddress(w http.ResponseWriter, r *http.Request) error {
 	return rest.WriteJSON(w, http.StatusOK, rest.BuyerDoc{Contact: buyer})
 }
 
-// correctAddress changes an order's e-mail address. The audit entry records who changed it, but neither address.
+// correctAddress changes an order's e-mail address. The audit entry records who changed it, but not the old or the new
+// address.
 func (s *Server) correctAddress(r *http.Request, key rest.Key, order uuid.UUID, email string) error {
 	email, ok := contact.Address(email)
 	if !ok {

@@ -68,7 +68,8 @@ type OpenLinkBody struct {
 	Link *string `json:"link"`
 }
 
-// VerifyLink returns the order of a link. It does not read the ledger, so it does not check the key of a bound link.
+// VerifyLink verifies an order link and returns the order's ID. It does not read the ledger, so if the link is bound to
+// an API key, it does not check that the key is still valid.
 func (s *Server) VerifyLink(link string) (uuid.UUID, error) {
 	id, _, err := s.Tokens.OpenLink(link, s.Now())
 	if b, ok := s.Tokens.OpenBound(order.PurposeOrder, link); ok {

@@ -96,8 +96,8 @@ func (s *Server) mailOf(ctx context.Context, o *ledger.Order, key *rest.Key) (st
 	return status, err
 }
 
-// newLostLimit returns the per-address rate limiter for lost-ticket requests. The burst is large because a venue's
-// Wi-Fi shares one IP address.
+// newLostLimit returns the rate limiter, per IP address, for requests to resend lost tickets. The burst is large
+// because everyone on a venue's Wi-Fi shares one IP address.
 func newLostLimit() *rest.RateLimiter {
 	return rest.NewBurstLimiter(0.5, 30)
 }

@@ -190,8 +190,9 @@ func checkedInProblem(ev *rest.Event, seats []stock.SeatID) *problem.Problem {
 		"tickets in items to refund them.").With("reason", problem.ReasonCheckedIn).With("conflicts", labels)
 }
 
-// checkTransfers adds to a buyer's refund request the transferred tickets that the buyer has received back, as proven
-// by their tokens. It returns the labels of the requested seats whose tickets have another holder.
+// checkTransfers handles transferred tickets in a buyer's refund request. It adds to the request the tickets that were
+// transferred back to the buyer, who proves this with their tokens. It returns the labels of the requested seats whose
+// tickets someone else holds.
 func (s *Server) checkTransfers(r *http.Request, ev *rest.Event, req *ledger.RefundRequest) (given []string,
 	err error) {
 	if !req.Own {

@@ -22,7 +22,7 @@ type refundPayer interface {
 }
 
 // RecordRefundPayment handles POST /v1/orders/{id}/refunds/{refund}/payment. It records that a refund was paid from the
-// operator's bank account. The reference identifies a retry, so the request needs no Idempotency-Key.
+// operator's bank account. A retry is recognized by its payment reference, so the request needs no Idempotency-Key.
 func (s *Server) RecordRefundPayment(w http.ResponseWriter, r *http.Request) error {
 	key, err := s.RequireOperatorKey(r, rest.ScopeOps)
 	if err != nil {

@@ -14,6 +14,7 @@ func SalesHalted() *Problem {
 		WithHeader("Retry-After", strconv.Itoa(int(retry.Seconds())))
 }
 
-// haltRetry is the minimum Retry-After during a halt. Only an operator can lift a halt, so the delay exceeds the time
-// for which the shop and the Go client retry before they report a failure.
+// haltRetry is the minimum Retry-After while the ledger is halted. Only an operator can lift a halt, so automatic
+// retries are pointless. The delay therefore exceeds the retry budget of the shop and the Go client, which makes them
+// report the failure.
 const haltRetry = 30 * time.Second

@@ -16,8 +16,8 @@ const (
 	movingRetry   = 20 * time.Millisecond
 	BusyRetry     = 50 * time.Millisecond
 	OverloadRetry = 500 * time.Millisecond
-	// UnavailableRetry is short because the request has already waited in the owner's queue, and should be retried as soon
-	// as the ledger recovers.
+	// UnavailableRetry is the delay for a request that failed because the ledger is unavailable. It is short because the
+	// request has already waited in the owner's queue, and should be retried as soon as the ledger recovers.
 	UnavailableRetry = 200 * time.Millisecond
 	StreamRetry      = 2 * time.Second
 	paymentRetry     = 2 * time.Second

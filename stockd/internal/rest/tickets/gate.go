@@ -24,8 +24,8 @@ import (
 
 const (
 	RevokedPage = 5000 // revocations per page
-	// revokedOverlap is how far the final cursor lags behind the clock. A revocation is timestamped before it commits, so
-	// the end of the list must be read again.
+	// revokedOverlap is how far the cursor after the last page of revocations is set back from the current time. A
+	// revocation gets its timestamp before it commits, so the next poll must read the most recent entries again.
 	revokedOverlap = time.Minute
 	lateScansMax   = 500
 	gateNameMax    = 64
@@ -49,7 +49,8 @@ func (s *Server) bundle(r *http.Request, ev *rest.Event) (*gate.Bundle, error) {
 	return b, nil
 }
 
-// addToBundle adds a ticket's seat label, encrypted holder and, if keys were withdrawn, code hash to a bundle.
+// addToBundle adds a ticket's seat label and encrypted holder name to a gate bundle. If any signing key was withdrawn
+// as compromised, it also adds the hash of the ticket's code.
 func addToBundle(ev *rest.Event, b *gate.Bundle, t *ledger.GateTicket) {
 	b.Seats[strconv.FormatInt(int64(t.Seat), 10)] = ev.SeatLabel(t.Seat)
 	if t.Holder != "" {
@@ -81,7 +82,7 @@ func (s *Server) GetGateBundle(w http.ResponseWriter, r *http.Request) error {
 		}
 	}
 	b.Since = cursor.String()
-	// A ticket that is replaced between the two queries is in neither list, so the gate shows it as amber.
+	// A ticket that is replaced between the two queries is in neither list, so the gate shows an amber warning for it.
 	tickets, err := s.Orders.TicketsForGate(r.Context(), ev.Number)
 	if err != nil {
 		return err

@@ -12,7 +12,8 @@ import (
 	"ticketrush/stockd/ticket/paper"
 )
 
-// Letter composes a queued mail. It returns nil if there is nothing to send. It is a mail.Source.
+// Letter composes the email for an entry of the mail outbox. It returns nil if there is nothing to send. It has the
+// signature of a mail.Source.
 func (s *Server) Letter(ctx context.Context, m *ledger.Mail) (*mail.Letter, error) {
 	buyer, err := s.Contacts.Get(ctx, m.OrderID)
 	if err != nil || buyer.Email == "" {

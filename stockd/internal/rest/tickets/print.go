@@ -141,8 +141,8 @@ func Printout(ev *rest.Event, rules ledger.TicketRules, tickets []ledger.Ticket,
 	return doc
 }
 
-// doorsText returns the translated door time, with the date if it is before the day of the start. It returns "" if the
-// time is not set.
+// doorsText returns the translated text for the time at which the doors open. It includes the date if they open on an
+// earlier day than the event starts. It returns "" if the time is not set.
 func doorsText(ev *rest.Event, p rest.PrintOptions) string {
 	if ev.About.DoorsBefore == 0 {
 		return ""

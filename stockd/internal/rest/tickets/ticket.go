@@ -31,7 +31,7 @@ type TicketDoc struct {
 	Offer      *offerDoc `json:"offer,omitempty"`
 	Token      string    `json:"token,omitempty"`
 	Event      string    `json:"event"`
-	// The remaining changes, and the ticket's URLs.
+	// The remaining number of name changes and transfers, and the URLs of the ticket in each format.
 	NameChangesLeft int32  `json:"name_changes_left"`
 	TransfersLeft   int32  `json:"transfers_left"`
 	SVG             string `json:"svg"`
@@ -85,9 +85,9 @@ func (s *Server) ticketDoc(ev *rest.Event, rules ledger.TicketRules, t *ledger.T
 	return doc
 }
 
-// addSecrets adds the ticket token that the credential is entitled to, and returns its expiry. It removes the offer
-// code unless staff created the offer with the same key, because accepting another's offer would transfer the ticket
-// without an audit entry.
+// addSecrets adds a transferred ticket's token to doc, and returns the token's expiry. For staff, it removes the code
+// of an open transfer offer, unless their own API key created the offer. Otherwise staff could accept someone else's
+// offer and transfer the ticket without an audit entry.
 func (s *Server) addSecrets(ctx context.Context, by rest.Credential, ev *rest.Event, t *ledger.Ticket,
 	doc *TicketDoc) (until time.Time, err error) {
 	if t.Transferred {
@@ -176,8 +176,8 @@ func NotYours() error {
 	return problem.New(problem.NotYours, "Send the token of the ticket's order: X-Order-Token.")
 }
 
-// ticket returns the ticket with the ID text, its event, and the API key, if any. It requires a box office key, the
-// order's token or, after a transfer, the ticket's own token.
+// ticket looks up a ticket by the ID in the text parameter. It returns the ticket, its event, and the request's API
+// key, if any. It requires a box office key, the order's token or, after a transfer, the ticket's own token.
 func (s *Server) ticket(r *http.Request, text string) (*ledger.Ticket, *rest.Event, *rest.Key, error) {
 	id, err := ParseID(text)
 	if err != nil {

@@ -81,8 +81,8 @@ func (s *Server) OfferTicket(w http.ResponseWriter, r *http.Request) error {
 	return rest.WriteJSON(w, http.StatusCreated, s.offerDoc(&offer.TicketOffer, offer.Code))
 }
 
-// offerCredential returns the credential that a ticket's offer is bound to. The key that opened the order acts for the
-// buyer, but not for the recipient of a transfer.
+// offerCredential returns the credential to which a ticket's transfer offer is bound. The API key that opened the order
+// counts as the buyer, but only until the ticket has been transferred to someone else.
 func (s *Server) offerCredential(ctx context.Context, by rest.Credential, t *ledger.Ticket) (rest.Credential, error) {
 	if t.Transferred && s.BindsToKey(by) {
 		return by, nil
@@ -119,8 +119,8 @@ type transferBody struct {
 	Code *string `json:"code"`
 }
 
-// readOfferCode returns the offer code from the body or, if the body has none, from the cookie. kept reports the
-// latter.
+// readOfferCode returns the transfer offer's code from the body or, if the body has none, from the offer cookie. The
+// kept result is true if the code came from the cookie.
 func readOfferCode(w http.ResponseWriter, r *http.Request) (code string, kept bool, err error) {
 	var body transferBody
 	if err := rest.DecodeBody(w, r, &body, false); err != nil {

@@ -8,8 +8,8 @@ var rateLimitFault = Fault{
 	Header: map[string]string{"Stripe-Rate-Limited-Reason": "global-rate"},
 }
 
-// Allow accepts the given number of further requests and responds 429 to all later ones, until the next call. A
-// negative number removes the limit.
+// Allow simulates a rate limit. The fake accepts the given number of further requests and responds 429 to all later
+// ones, until Allow is called again. A negative number removes the limit.
 func (s *Stripe) Allow(requests int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -13,8 +13,9 @@ func (s *Stripe) Params(session string) url.Values {
 	return maps.Clone(s.forms[session])
 }
 
-// Submit completes a session with a method that has no manual capture, such as "ideal". It returns the id of the
-// PaymentIntent, which is processing until Settle, or "" if the session does not offer the method.
+// Submit simulates a buyer who completes a session with a payment method that has no manual capture, such as "ideal".
+// It returns the ID of the PaymentIntent, or "" if the session does not offer the method. The PaymentIntent has the
+// status "processing" until Settle is called.
 func (s *Stripe) Submit(session, method string) string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -37,7 +38,7 @@ func (s *Stripe) Submit(session, method string) string {
 	return id
 }
 
-// Settle captures or fails the payment that was submitted at a session.
+// Settle finishes the payment that Submit started for a session: the payment either is captured or fails.
 func (s *Stripe) Settle(session string, succeeds bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
