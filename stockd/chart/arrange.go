@@ -27,7 +27,8 @@ func (c *Chart) bounds() (low, high Point) {
 }
 
 // fillGeometry supplies what an imported file may lack: coordinates, the chart size and the focal point. The focal
-// point comes from stage if it is set, then from found, and defaults to the middle of the upper edge.
+// point is the stage position that the caller specified, or else the one found in the file, or else the middle of the
+// upper edge.
 func (c *Chart) fillGeometry(stage Stage, found *Point, r *report) {
 	low, high := c.bounds()
 	if seats, areas := c.Counts(); low.X > high.X && areas > 0 || low == high && seats > 1 {

@@ -54,7 +54,8 @@ func (s spellings) add(name string) {
 	}
 }
 
-// declare adds a category unless it exists. text is its color; an invalid one is replaced from the palette.
+// declare adds a category unless it exists. The text parameter is the category's color; an invalid color is replaced by
+// one from the palette.
 func (g *builder) declare(name, text string) {
 	if g.categories["="+name] != "" {
 		return

@@ -126,8 +126,8 @@ func (row *Row) count() int {
 	return n
 }
 
-// segmentEnd returns the exclusive end row of the segment that starts at row from. It divides the remaining seats of
-// the section evenly.
+// segmentEnd returns the exclusive end row of the segment that starts at the given row. It divides the remaining seats
+// of the section evenly among segments.
 func segmentEnd(s *Section, from int) int {
 	left := 0
 	for i := from; i < len(s.Rows); i++ {
@@ -146,7 +146,7 @@ func segmentEnd(s *Section, from int) int {
 	return to
 }
 
-// segment compiles the rows from..to-1 of a section.
+// segment compiles the rows s.Rows[from:to] into one segment.
 func (x *compiler) segment(s *Section, from, to int) (stock.SegmentNo, error) {
 	no := stock.SegmentNo(len(x.out.Segments) + 1)
 	segment := CompiledSegment{No: no, Section: s.ID, Name: s.Name}

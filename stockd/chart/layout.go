@@ -54,7 +54,7 @@ func (c *Chart) layOutAreas(stage Stage) {
 	}
 }
 
-// piece is a section or area to be positioned. put sets its upper left corner.
+// piece is a section or area to be positioned. Its put function moves its upper left corner to a point.
 type piece struct {
 	width, height float64
 	depth         int // from front to back: standing, seats, balconies
@@ -143,7 +143,8 @@ var (
 	right = regexp.MustCompile(`(?i)\b(right|rechts|rechte|rechter|droite|derecha|destra|direita|prawa|prawo|vpravo)\b`)
 )
 
-// depthOf returns the depth rank of a section: 2 if its name suggests a balcony, otherwise ordinary.
+// depthOf returns the front-to-back rank of a section: 2 if its name suggests a balcony, and otherwise the given
+// default.
 func depthOf(name string, ordinary int) int {
 	if balcony.MatchString(name) {
 		return 2

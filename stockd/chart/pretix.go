@@ -155,8 +155,8 @@ func (p *planReader) text(object map[string]any, loc *location, key string) stri
 	return p.name(object, loc, key)
 }
 
-// area records a shape as the stage if its label is the best match so far. If alone is set, the zone has no seats, and
-// its name is considered as a label too.
+// area records a shape as the stage if its label is the best match so far. The alone parameter means that the zone has
+// no seats, in which case the zone's name also counts as a label.
 func (p *planReader) area(value any, zone string, alone bool, origin Point, loc *location) {
 	area, ok := asObject(value)
 	if !ok {

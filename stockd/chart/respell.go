@@ -35,7 +35,8 @@ func (s *respelling) seeLabel(column, text string) {
 	s.other[column] = s.other[column] || table.Digits(text) != text
 }
 
-// prefer records that a variant such as "Stalls." should be replaced by the plain "Stalls" from a later line.
+// prefer records that a spelling such as "Stalls." should be replaced by a plainer one, such as "Stalls", that appears
+// on a later line.
 func (s *respelling) prefer(column, first, later string) {
 	if first == later || nameKey(first) == folded(first) || nameKey(later) != folded(later) {
 		return

@@ -226,8 +226,8 @@ func (c *Cluster) Leave(timeout time.Duration) error {
 // Started returns the start time that this process advertises to its peers, in Unix ms.
 func (c *Cluster) Started() int64 { return c.started }
 
-// Gone immediately removes a member that has announced that it is leaving, without waiting for gossip. started
-// identifies its process.
+// Gone immediately removes a member that has announced that it is leaving, without waiting for gossip. The started
+// parameter is the start time of the leaving process, in Unix ms.
 func (c *Cluster) Gone(id string, started int64) {
 	c.seenMu.Lock()
 	c.gone[id] = max(c.gone[id], started)

@@ -182,9 +182,9 @@ func (n areaWorld) Gather(_ context.Context, a owner.Area) (whole bool) {
 	return g.complete
 }
 
-// DoInArea creates a hold in any segment of the area whose primary segment is home; see owner.Area. command returns the
-// command for a given segment. While part of the area is unreachable, DoInArea returns *ErrMoving instead of reporting
-// that nothing is free.
+// DoInArea creates a hold in any segment of the area with the given primary segment; see owner.Area. The command
+// function returns the hold command for a segment. While part of the area is unreachable, DoInArea returns *ErrMoving
+// instead of reporting that nothing is free.
 func (n *Node) DoInArea(ctx context.Context, event stock.EventID, home stock.SegmentNo,
 	command func(stock.SegmentNo) stock.Command) (stock.Answer, error) {
 	e, ok := n.eventByNumber(ctx, event)

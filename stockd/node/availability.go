@@ -17,8 +17,8 @@ import (
 // Delta is one change to an event's availability. Pass its ID to Subscribe to resume after it.
 type Delta struct {
 	ID string
-	// Reset means that earlier deltas are unavailable. Counts then covers all segments, and the subscriber must reload the
-	// seats.
+	// Reset means that earlier deltas are unavailable. The Counts field then covers all segments, and the subscriber must
+	// reload the seats.
 	Reset  bool
 	Counts map[stock.SegmentNo]stock.Counts
 	Seats  []SeatChange
@@ -204,7 +204,7 @@ func (b *availability) parseVersion(id string) int64 {
 	return v
 }
 
-// subscribe returns a channel of all deltas after the ID last, and a function that unsubscribes.
+// subscribe returns a channel of all deltas after the given delta ID, and a function that unsubscribes.
 func (b *availability) subscribe(last string) (<-chan Delta, func()) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -248,8 +248,8 @@ type availabilityDoc struct {
 	Segments []owner.SegmentState `json:"segments"`
 }
 
-// poll blocks until the version is newer than since, the mask of waitlisted categories differs from awaited, or wait
-// has elapsed. It returns the changes after since.
+// poll implements the long poll of a replica. It blocks until the version or the mask of waitlisted categories differs
+// from the replica's, or until the wait times out. It returns the changes after the replica's version.
 func (b *availability) poll(ctx context.Context, since, awaited string, wait time.Duration) availabilityDoc {
 	timer := time.NewTimer(wait)
 	defer timer.Stop()
@@ -351,7 +351,7 @@ func (b *availability) cachedBest(key bestKey, find func() []stock.SegmentNo) []
 	return list
 }
 
-// segmentsWithoutRun returns the segments of seats that have fewer than run adjacent free seats.
+// segmentsWithoutRun returns the seated segments that have fewer than the given number of adjacent free seats.
 func (b *availability) segmentsWithoutRun(run int32, allocations uint64) map[stock.SegmentNo]bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()

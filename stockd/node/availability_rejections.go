@@ -24,7 +24,7 @@ type rejection struct {
 	segment stock.SegmentNo
 }
 
-// recordRejection remembers that cmd's segment had no suitable seats, if code shows that.
+// recordRejection remembers that cmd's segment had no suitable seats, if the result code indicates such a shortage.
 func (n *Node) recordRejection(cmd *stock.Command, code stock.Code) {
 	ask := cmd.Ask
 	if code != stock.CodeAllHeld && code != stock.CodeNotTogether || cmd.Kind != stock.KindHold {

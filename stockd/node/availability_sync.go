@@ -234,9 +234,9 @@ func (n *Node) SeatStates(ctx context.Context, event stock.EventID, segment stoc
 	return states, nil
 }
 
-// Subscribe returns a channel of an event's deltas after the ID last, and a function that unsubscribes. If last is
-// empty or unknown, the first delta is a Reset. The channel is closed on unsubscribing, or if the subscriber falls too
-// far behind.
+// Subscribe returns a channel of an event's availability changes after the given delta ID, and a function that
+// unsubscribes. If the ID is empty or unknown, the first delta has its Reset field set. The channel is closed on
+// unsubscribing, or if the subscriber falls too far behind.
 func (n *Node) Subscribe(event stock.EventID, last string) (<-chan Delta, func()) {
 	if e, ok := n.Catalog().ByNumber(event); ok && e.Over(n.Now()) {
 		n.loadPastAvailability(e)

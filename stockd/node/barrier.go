@@ -15,8 +15,9 @@ const (
 	witnessTimeout = 300 * time.Millisecond // for the single attempt made if the server is already verified
 )
 
-// runBarrier checks the ledger for lost commits after each reset of its connections. Until the check passes, only the
-// probe can reach the ledger, so the node claims no partition and starts no hold, payment or ticket.
+// runBarrier checks the ledger for lost commits after each reset of the database connections. Until the check passes,
+// only the probe (the session's own connection) can reach the ledger, so the node claims no partition and starts no
+// hold, payment or ticket.
 func (n *Node) runBarrier() {
 	conns := n.store.server.Connections()
 	for wasConfirmed := false; ; {
@@ -46,7 +47,9 @@ func (n *Node) runBarrier() {
 
 var errNoSession = errors.New("the node has no session row to write")
 
-// passBarrier writes the session row, collects the marks of the witnesses, checks them, and confirms the connections.
+// passBarrier verifies after a reconnect that the ledger has lost no commits. It writes the session row, collects the
+// commit marks (last acknowledged commits) of the other nodes, checks them against the ledger, and unblocks the
+// connections.
 func (n *Node) passBarrier() error {
 	first, err := n.checkOwnSession()
 	if err != nil {
@@ -88,7 +91,8 @@ func (n *Node) passBarrier() error {
 	return nil
 }
 
-// checkOwnSession runs a check that writes the last session's row, whether or not that session is still alive.
+// checkOwnSession runs a check for lost commits that writes the last session's row, whether or not that session is
+// still alive.
 func (n *Node) checkOwnSession() (checkResult, error) {
 	if n.marks.own().Session.ID == 0 {
 		return checkResult{}, errNoSession
@@ -102,7 +106,8 @@ func (n *Node) checkOwnSession() (checkResult, error) {
 	return result, err
 }
 
-// collectMarks requests the marks of all witnesses in parallel. Unless once is set, it retries for witness.MaxWait.
+// collectMarks requests the commit marks of all witnesses (nodes that may know of lost commits) in parallel. Unless the
+// once parameter is true, it retries for witness.MaxWait.
 func (n *Node) collectMarks(once bool) (*witness.Barrier, error) {
 	ctx, cancel := n.probeContext()
 	sessions, err := n.probe.Witnesses(ctx)
@@ -144,7 +149,8 @@ func (n *Node) collectMarks(once bool) (*witness.Barrier, error) {
 	return barrier, n.ctx.Err()
 }
 
-// handleSilentWitnesses halts sales or raises an alarm if any witness did not report its marks.
+// handleSilentWitnesses halts sales or raises an alarm if a node that may know of lost commits did not report its
+// commit marks.
 func (n *Node) handleSilentWitnesses(barrier *witness.Barrier, check checkResult) error {
 	timelineChanged := check.ledger.Timeline != "" && check.ledger.Timeline != check.conns.Server.Timeline
 	if reason := barrier.HaltReason(timelineChanged, n.cfg.AsynchronousLedger); reason != "" {

@@ -25,7 +25,8 @@ type (
 	Allocation = ledger.Allocation
 )
 
-// Access rules of an allocation. An API key may buy from any allocation that it names, except with AccessNobody.
+// Access rules of an allocation. An API key may buy from any allocation that the request names, unless the allocation's
+// rule is AccessNobody.
 const (
 	AccessEverybody = catalog.AccessEverybody
 	AccessCode      = catalog.AccessCode

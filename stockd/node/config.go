@@ -52,7 +52,8 @@ type Config struct {
 	AllowNoFsync bool
 	// AsynchronousLedger halts sales if a node's last commits cannot be checked after a failover.
 	AsynchronousLedger bool
-	// StateFile is the path of the file that keeps the node's marks across restarts. Optional.
+	// StateFile is the path of the file that keeps the node's commit marks (its last acknowledged commits) across
+	// restarts. Optional.
 	StateFile string
 
 	// SessionTTL is how long a session lasts without renewal. Other nodes then take over its partitions. Default 3 s.

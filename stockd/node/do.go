@@ -90,9 +90,9 @@ func partOf(cmd *stock.Command) stock.PartitionID {
 	return stock.CoordinatorOf(cmd.Hold)
 }
 
-// route calls try with the partition's current owner, and retries until it gets a result or the deadline passes. An
-// attempt is aborted when the owner changes, because the old owner may be frozen, or cut off from the ledger and
-// unaware that it lost the partition.
+// route calls the try function with the partition's current owner, and retries until it gets a result or the deadline
+// passes. An attempt is aborted when the owner changes, because the old owner may be frozen, or cut off from the ledger
+// and unaware that it lost the partition.
 func (n *Node) route(ctx context.Context, part stock.PartitionID, until time.Time,
 	try func(context.Context, Owner, bool) (stock.Answer, error)) (stock.Answer, error) {
 	for pause := retryBackoff; ; pause = min(2*pause, retryBackoffMax) {

@@ -137,9 +137,9 @@ func (n *Node) openLane(no int) *ledger.Lane {
 	return lane
 }
 
-// flush commits one batch and returns the outcome as an input for the core. broken means that the connection must be
-// replaced. On timeout it closes the connection instead of cancelling the statement, because a cancelled commit may
-// report success.
+// flush commits one batch and returns the outcome as an input for the core. The broken result means that the connection
+// must be replaced. On timeout, flush closes the connection instead of cancelling the statement, because a cancelled
+// commit may report success.
 func (n *Node) flush(lane *ledger.Lane, job owner.SendFlush) (in owner.Input, broken bool) {
 	begin := time.Now()
 	conns := n.store.server.Connections()
@@ -180,7 +180,7 @@ func (n *Node) nudge(e owner.Nudge) {
 }
 
 // followReleases listens for the ledger's notifications of released partitions, so that this node can claim them
-// promptly even if the old owner did not nudge it.
+// promptly even if the old owner did not notify it directly.
 func (n *Node) followReleases() {
 	err := n.store.partitions.Releases(n.ctx, func(released []int32) {
 		parts := make([]stock.PartitionID, 0, len(released))

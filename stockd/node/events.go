@@ -12,8 +12,8 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// CreateChart validates a chart file and stores it for an organiser, or for the operator if organiser is empty.
-// created is false if the organiser already had the chart.
+// CreateChart validates a chart file and stores it for an organiser, or for the operator if organiser is empty. The
+// created result is false if the organiser already had the chart.
 func (n *Node) CreateChart(ctx context.Context, o chart.Options, body []byte,
 	organiser string) (info ChartInfo, created bool, err error) {
 	return n.catalog.CreateChart(ctx, o, body, organiser)
@@ -56,8 +56,8 @@ func (n *Node) CurrentEvent(ctx context.Context, id stock.EventID) (*Event, erro
 	return e, nil
 }
 
-// CancelEvent closes an event permanently, starts the refund of all its orders and notifies all nodes. again is true if
-// it was already cancelled. It returns ledger.ErrEventHeld if the event has taken place.
+// CancelEvent closes an event permanently, starts the refund of all its orders and notifies all nodes. The again result
+// is true if the event was already cancelled. It returns ledger.ErrEventHeld if the event has taken place.
 func (n *Node) CancelEvent(ctx context.Context, id stock.EventID, reason,
 	actor string) (e *Event, again bool, err error) {
 	again, err = n.store.events.EventCancel(ctx, id, uuid.Must(uuid.NewV7()), reason, actor, n.Now())
@@ -71,8 +71,9 @@ func (n *Node) CancelEvent(ctx context.Context, id stock.EventID, reason,
 // EventTimes holds the new times of a postponed event.
 type EventTimes = ledger.EventTimes
 
-// PostponeEvent moves an event to another date and notifies all nodes. again is true if the call repeats an earlier
-// one. It returns ledger.ErrEventCancelled or ledger.ErrEventHeld if the event was cancelled or has taken place.
+// PostponeEvent moves an event to another date and notifies all nodes. The again result is true if the call repeats an
+// earlier one. It returns ledger.ErrEventCancelled if the event was cancelled, and ledger.ErrEventHeld if it has taken
+// place.
 func (n *Node) PostponeEvent(ctx context.Context, id stock.EventID, to EventTimes) (e *Event, again bool, err error) {
 	again, err = n.store.events.EventPostpone(ctx, id, to)
 	if err != nil {

@@ -20,7 +20,8 @@ const (
 )
 
 // evidence holds the pinned and sold seats that were in memory when the ledger may have lost commits. They are kept for
-// the whole halt, because with two primaries the node does not know which one the operator will keep.
+// as long as sales are halted, because with two Postgres primaries the node does not know which one the operator will
+// keep.
 type evidence struct {
 	wake chan struct{}
 
@@ -70,11 +71,13 @@ func (e *evidence) discard() {
 	e.version++
 }
 
-// captureEvidence copies all the core's sales. It runs in the loop.
+// captureEvidence copies the core's pinned and sold seats, in case the ledger has lost them. It runs on the loop
+// goroutine.
 func (n *Node) captureEvidence(core *owner.Core) { n.evidence.add(n.Catalog(), core.Sales()) }
 
-// protectEvidence copies the sales that an input is about to discard, unless the ledger is known to have them. A node
-// that was paused can learn of a new owner before it notices the failover. The next barrier frees the copy.
+// protectEvidence copies the sales that an input is about to discard from memory, unless the ledger is known to have
+// them. This is needed because a node that was paused can learn of a new owner before it notices the failover. The next
+// barrier (the check for lost commits after a reconnect) frees the copy.
 func (n *Node) protectEvidence(in owner.Input) {
 	var dropped []owner.PartEpoch
 	switch in := in.(type) {
@@ -96,7 +99,7 @@ func (n *Node) protectEvidence(in owner.Input) {
 	}
 }
 
-// runEvidence stores the evidence whenever a report is due, and retries until that succeeds.
+// runEvidence writes the captured sales to the ledger whenever a report is due, and retries until that succeeds.
 func (n *Node) runEvidence() {
 	for {
 		select {
@@ -111,7 +114,8 @@ func (n *Node) runEvidence() {
 	}
 }
 
-// reportEvidence stores the seats that the ledger lacks if a report is due, and frees them unless sales are halted.
+// reportEvidence stores the captured sales that the ledger lacks, if a report is due. It then frees the in-memory copy
+// unless sales are halted.
 func (n *Node) reportEvidence() error {
 	e := &n.evidence
 	e.mu.Lock()

@@ -30,7 +30,8 @@ type ledgerView struct {
 	server     pgconn.Server
 }
 
-// reloadCause returns why memory that was loaded from v is not valid for next, or "" if it still is.
+// reloadCause returns the reason why data loaded from the ledger state v is invalid in the next state, or "" if the
+// data is still valid.
 func (v ledgerView) reloadCause(next ledgerView) string {
 	switch {
 	case v.id == uuid.Nil:
@@ -51,8 +52,8 @@ func (v ledgerView) reloadCause(next ledgerView) string {
 // it with each renewal of its session.
 func (n *Node) LedgerHalt() *ledger.Halt { return n.loss.halt.Load() }
 
-// observeLedger acts on the result of a check. If the ledger is no longer the one that memory was loaded from, the node
-// saves its evidence and reloads everything.
+// observeLedger acts on the result of a check for lost commits. If the ledger is no longer the one that memory was
+// loaded from, the node saves its in-memory sales as evidence and reloads everything.
 func (n *Node) observeLedger(s *ledger.Snapshot, server pgconn.Server) {
 	last, next := n.loss.last, ledgerView{id: s.ID, generation: s.Generation, halted: s.Halted, server: server}
 	if last == next {

@@ -22,7 +22,7 @@ import (
 const internalBodyMax = 8 << 20
 
 // InternalHandler returns the handler for requests from other nodes and edges. The internal key authorizes all
-// endpoints. An edge key authorizes only the routing table and the tenant's endpoints.
+// endpoints. An edge key authorizes only the routing table and the endpoints of the attached [Tenant].
 func (n *Node) InternalHandler() http.Handler {
 	all, edges := http.NewServeMux(), http.NewServeMux()
 	for _, mux := range []*http.ServeMux{all, edges} {

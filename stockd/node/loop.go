@@ -143,8 +143,8 @@ func (n *Node) goWithPermit(work func()) {
 	})
 }
 
-// setServing publishes a change in the partitions served here to Local and the tenant. It also routes and announces
-// newly served ones.
+// setServing records that this node has started or stopped serving partitions, for Node.Local and the attached Tenant.
+// It also adds newly served partitions to the routing table and announces them to peers.
 func (n *Node) setServing(e owner.Serving) {
 	for _, pe := range e.Parts {
 		if e.On {

@@ -15,7 +15,8 @@ import (
 	"ticketrush/internal/witness"
 )
 
-// marksEvery is how often a node sends its marks to its peers and writes them to the state file.
+// marksEvery is how often a node sends its commit marks (last acknowledged commits) to its peers and writes them to the
+// state file.
 const marksEvery = 250 * time.Millisecond
 
 // marks makes a witness.Tracker safe for concurrent use.
@@ -25,7 +26,7 @@ type marks struct {
 	servers map[string]string // the Postgres server that each peer last reported
 }
 
-// initMarks starts a new run with the marks of the state file.
+// initMarks starts tracking this process's commit marks, and loads those of earlier processes from the state file.
 func (n *Node) initMarks() error {
 	n.run, n.stateFile = uuid.New(), stateFile{path: n.cfg.StateFile}
 	n.marks.tracker, n.marks.servers = witness.NewTracker(n.cfg.NodeID, n.run), map[string]string{}
@@ -52,8 +53,9 @@ func (m *marks) recordCheck(checked []witness.Marks, ledger *witness.Ledger, ses
 	m.tracker.RecordCheck(checked, ledger, session)
 }
 
-// recordFlush records a flush that was sent in an epoch of conns. If that epoch has ended, it records nothing and
-// returns false: a barrier may have passed without the mark, so the flush must not be acknowledged.
+// recordFlush records the commit mark of a flush that was sent in the given connection epoch. If the connections have
+// been reset since, it records nothing and returns false. The check for lost commits may then have passed without this
+// mark, so the flush must not be acknowledged.
 func (m *marks) recordFlush(conns *pgconn.Group, epoch uint64, lane int, f witness.Flush) bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -64,7 +66,7 @@ func (m *marks) recordFlush(conns *pgconn.Group, epoch uint64, lane int, f witne
 	return true
 }
 
-// receive adds a peer's marks, and reports whether the peer has switched to a different Postgres server.
+// receive adds a peer's commit marks, and reports whether the peer has switched to a different Postgres server.
 func (m *marks) receive(doc *marksDoc) (serverChanged bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -83,8 +85,8 @@ type marksDoc struct {
 	Run     uuid.UUID       `json:"run"`
 	Server  string          `json:"server,omitempty"` // the Postgres server that the sender uses
 	Marks   []witness.Marks `json:"marks,omitempty"`
-	// All requests the recipient's marks, including those of other nodes that it has not verified. They are relayed
-	// only on request, because they would otherwise circulate for ever.
+	// The All field requests the recipient's commit marks, including those of other nodes that it has not verified. Other
+	// nodes' marks are relayed only on request, because they would otherwise circulate for ever.
 	All bool `json:"all,omitempty"`
 }
 
@@ -98,8 +100,8 @@ func (n *Node) marksDoc(marks ...witness.Marks) marksDoc {
 	return doc
 }
 
-// receiveMarks merges a peer's marks. If the peer has switched to a different server than this node's, one of the two
-// uses a former primary. The node then stops writing until it has checked the peer's marks.
+// receiveMarks merges a peer's commit marks. If the peer has switched to a different Postgres server than this node's,
+// one of the two nodes uses a former primary. This node then stops writing until it has checked the peer's marks.
 func (n *Node) receiveMarks(doc *marksDoc) {
 	if !n.marks.receive(doc) {
 		return
@@ -125,7 +127,7 @@ func (n *Node) serveMarks(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// sendMarks sends this run's marks to all gossip members, and returns when each has responded or timed out.
+// sendMarks sends this process's commit marks to all gossip members, and returns when each has responded or timed out.
 func (n *Node) sendMarks(timeout time.Duration) {
 	doc := n.marksDoc(n.marks.own())
 	var requests sync.WaitGroup
@@ -143,8 +145,9 @@ func (n *Node) sendMarks(timeout time.Duration) {
 	requests.Wait()
 }
 
-// requestMarks fetches and merges all marks of a witness, and returns its run ID. Only gossip members receive this
-// node's marks, because a copy of a ledger also lists the nodes of the original, whose sales it must not halt.
+// requestMarks fetches and merges all commit marks of another node, and returns the ID of that node's process. It sends
+// this node's marks only to gossip members: a copy of a ledger also lists the nodes of the original, and must not halt
+// their sales.
 func (n *Node) requestMarks(ctx context.Context, w witness.Witness, member bool) (uuid.UUID, error) {
 	in, out := n.marksDoc(), marksDoc{}
 	if member {

@@ -22,9 +22,9 @@ func (n *Node) followMembers() {
 	}
 }
 
-// updateMembers passes the live members to the core and the routing table. It excludes peers that report that they
-// cannot reach the ledger, so that their partitions move as soon as their sessions expire. If this node cannot reach
-// the ledger either, it excludes none, so that all nodes regain their own partitions after an outage.
+// updateMembers passes the live members to the core and the routing table. It excludes peers that cannot reach the
+// ledger, so that their partitions move as soon as their sessions expire. If this node cannot reach the ledger either,
+// it excludes no peer, so that all nodes regain their own partitions after an outage.
 func (n *Node) updateMembers() {
 	var ids []string
 	var alive []client.Node

@@ -37,7 +37,7 @@ var (
 	errConnClosed = errors.New("the connection to the owner was closed")
 )
 
-// frame is one message on a peer connection. A response has the same No as its command.
+// frame is one message on a peer connection. A response carries its command's sequence number in the No field.
 type frame[T commandDoc | commandAnswer] struct {
 	No  uint64
 	Doc T

@@ -116,8 +116,8 @@ func (t *routeTable) owner(part stock.PartitionID) (Owner, bool) {
 	return Owner{node.ID, node.API, node.Internal, p.epoch}, ok && p.epoch > 0
 }
 
-// watch blocks until the partition is owned by a node other than at, and then calls overtaken. It returns early if ctx
-// ends.
+// watch blocks until the partition is owned by a node other than the given one, and then calls the overtaken callback.
+// It returns early if ctx ends.
 func (t *routeTable) watch(ctx context.Context, part stock.PartitionID, at string, overtaken func()) {
 	for {
 		over, changed := t.ownedByOther(part, at)
@@ -133,7 +133,8 @@ func (t *routeTable) watch(ctx context.Context, part stock.PartitionID, at strin
 	}
 }
 
-// ownedByOther reports whether a node other than at owns the partition. changed is closed at the table's next change.
+// ownedByOther reports whether a node other than the given one owns the partition. The returned channel is closed at
+// the table's next change.
 func (t *routeTable) ownedByOther(part stock.PartitionID, at string) (over bool, changed <-chan struct{}) {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
@@ -148,7 +149,7 @@ func (t *routeTable) ownerAlive(part stock.PartitionID) bool {
 	return slices.ContainsFunc(t.members, func(m client.Node) bool { return m.ID == t.parts[part].node })
 }
 
-// await blocks until the partition's epoch exceeds epoch, wait has elapsed or ctx ends.
+// await blocks until the partition has a newer epoch than the given one, the wait times out or ctx ends.
 func (t *routeTable) await(ctx context.Context, part stock.PartitionID, epoch int64, wait time.Duration) {
 	timer := time.NewTimer(wait)
 	defer timer.Stop()
@@ -235,7 +236,8 @@ func (t *routeTable) perNode() map[string]int {
 	return count
 }
 
-// poll blocks until the table is newer than version or wait has elapsed, and returns the changes after version.
+// poll blocks until the table is newer than the given version or the wait times out, and returns the changes after that
+// version.
 func (t *routeTable) poll(ctx context.Context, version string, wait time.Duration) client.RoutesDocument {
 	timer := time.NewTimer(wait)
 	defer timer.Stop()

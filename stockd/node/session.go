@@ -81,8 +81,8 @@ func (n *Node) endSession(e owner.EndSession) {
 	}
 }
 
-// connectProbe opens the epoch's first connection. On a slow link the handshake would otherwise use up the deadline of
-// the first statement, and reset the connections again.
+// connectProbe opens the first database connection after a reset, ahead of its first statement. On a slow link the
+// handshake would otherwise use up that statement's deadline, which would reset the connections again.
 func (n *Node) connectProbe() error {
 	if n.store.server.Connections().State().Server != (pgconn.Server{}) {
 		return nil
@@ -105,7 +105,7 @@ func (n *Node) syncClock() error {
 // wrote nothing.
 type sessionWrite func(ctx context.Context, last witness.Session) (written witness.Session, alive bool, err error)
 
-// checkResult is the outcome of a check.
+// checkResult is the outcome of a check for lost commits.
 type checkResult struct {
 	ledger  *ledger.Snapshot
 	conns   pgconn.State    // the epoch and server on which the whole check ran
@@ -115,8 +115,8 @@ type checkResult struct {
 
 var errConnectionsReset = errors.New("the connections to the ledger were reset")
 
-// check compares all known marks with the ledger, halts sales if one is missing, and only then writes the session row.
-// In the opposite order, the write could make up for a lost renewal and hide the loss.
+// check detects lost commits. It compares all known commit marks with the ledger, halts sales if one is missing, and
+// only then writes the session row. In the opposite order, the write could replace a lost renewal and hide the loss.
 func (n *Node) check(write sessionWrite) (result checkResult, err error) {
 	n.loss.checking.Lock()
 	defer n.loss.checking.Unlock()
@@ -161,7 +161,8 @@ func (n *Node) check(write sessionWrite) (result checkResult, err error) {
 	return result, nil
 }
 
-// serverName identifies one run of one Postgres server. It is empty while there is no connection.
+// serverName returns a string that identifies a Postgres server and changes when it restarts. The string is empty while
+// there is no connection.
 func serverName(s pgconn.Server) string {
 	if s == (pgconn.Server{}) {
 		return ""

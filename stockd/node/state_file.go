@@ -23,8 +23,8 @@ type stateDoc struct {
 	Marks  []witness.Marks `json:"marks"`
 }
 
-// stateFile keeps a node's marks across restarts. With an empty path it does nothing. It is not safe for concurrent
-// use.
+// stateFile keeps a node's commit marks (its last acknowledged commits) across restarts. With an empty path it does
+// nothing. It is not safe for concurrent use.
 type stateFile struct {
 	path    string
 	written []byte

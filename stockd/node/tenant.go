@@ -32,8 +32,8 @@ func (n *Node) Attach(t Tenant) { n.tenant = t }
 // Rooms sets the partitions that contain waiting rooms, across the whole cluster.
 func (n *Node) Rooms(parts []stock.PartitionID) { n.post(owner.Rooms{Parts: parts}) }
 
-// Fenced notifies the node that the ledger rejected a tenant's write to a partition under epoch. The node may not
-// notice the loss by itself unless it flushes stock to that partition.
+// Fenced notifies the node that the ledger rejected a tenant's write because the given epoch of the partition is stale.
+// Otherwise the node may not notice that it has lost the partition until it flushes stock to it.
 func (n *Node) Fenced(part stock.PartitionID, epoch int64) {
 	n.post(owner.Overtaken{Parts: []owner.PartEpoch{{Part: part, Epoch: epoch + 1}}})
 }
@@ -42,8 +42,8 @@ func (n *Node) Fenced(part stock.PartitionID, epoch int64) {
 // checks the clock and bypasses the loop, so it is correct even right after a process pause.
 func (n *Node) Promising() bool { return time.Since(n.started) < time.Duration(n.promiseUntil.Load()) }
 
-// Strain returns the load on this node's commit path, from 0 to 1. It is the age of the oldest pending request as a
-// fraction of a quarter of Config.QueueWait, or 1 while the session is unconfirmed.
+// Strain returns the load on this node's commit path, from 0 to 1. The load is the age of the oldest pending request
+// divided by Config.QueueWait/4, or 1 while the session is unconfirmed.
 func (n *Node) Strain() float64 {
 	if !n.Promising() {
 		return 1
@@ -69,7 +69,7 @@ func (n *Node) Ask(ctx context.Context, other Owner, path string, into any, with
 	return n.peers.call(ctx, other.node(), http.MethodGet, path, nil, into, within)
 }
 
-// AskAbout is like Ask, but sends a POST request with about as its JSON body.
+// AskAbout is like Ask, but sends a POST request with the about parameter as its JSON body.
 func (n *Node) AskAbout(
 	ctx context.Context, other Owner, path string, about, into any, within time.Duration,
 ) error {

@@ -63,8 +63,8 @@ func (n *Node) Awaited(event stock.EventID) uint64 {
 	return b.awaited.Load()
 }
 
-// Turn sends a message to an event's waitlist and returns the decision. known is false if the event node is
-// unreachable; the caller should then attempt the hold as if the waitlist were empty.
+// Turn sends a message to an event's waitlist and returns the decision. The known result is false if the node that runs
+// the waitlist is unreachable; the caller should then attempt the hold as if the waitlist were empty.
 func (n *Node) Turn(ctx context.Context, event stock.EventID, w returns.Message) (turn returns.Turn, known bool) {
 	node, self := n.EventNode(event)
 	if self {
@@ -82,12 +82,12 @@ func (n *Node) Turn(ctx context.Context, event stock.EventID, w returns.Message)
 	return turn, err == nil
 }
 
-// TellTurn is like Turn, but runs in the background and discards the result.
+// TellTurn sends a message to an event's waitlist like Turn, but in the background, and discards the result.
 func (n *Node) TellTurn(event stock.EventID, w returns.Message) {
 	n.tasks.Go(func() { n.Turn(n.ctx, event, w) })
 }
 
-// turnLocal implements Turn on the event node.
+// turnLocal handles a waitlist message on the node that runs the event's waitlist; see Turn.
 func (n *Node) turnLocal(ctx context.Context, event stock.EventID, w returns.Message) (turn returns.Turn, known bool) {
 	b := n.availability.get(event)
 	if !n.initWaitlist(b) {

@@ -31,8 +31,8 @@ type AreaWorld interface {
 	Reachable(part stock.PartitionID) bool
 	// Together runs n calls concurrently and waits for all of them.
 	Together(ctx context.Context, n int, call func(ctx context.Context, i int))
-	// Gather calls Area.Bring, coalescing concurrent callers. Callers that arrive during one run share the next, so the
-	// result is never older than the call.
+	// Gather calls Area.Bring, coalescing concurrent callers. Callers that arrive while Bring is running share the next
+	// call of Bring, so a result never predates the request for it.
 	Gather(ctx context.Context, a Area) (complete bool)
 }
 
@@ -42,9 +42,9 @@ var ErrAreaMoves = errors.New("part of the area is moving between nodes")
 // consolidateTries is the maximum number of consolidation attempts per request.
 const consolidateTries = 3
 
-// Hold tries to create a hold in each of the likely segments, then falls back to HoldAtHome. A request therefore does
-// not fail just because the free units are spread over several segments, and only the primary segment reports "sold
-// out". command builds the command for a segment.
+// Hold tries to create a hold in each of the given candidate segments, then falls back to HoldAtHome. A request
+// therefore does not fail just because the free units are spread over several segments, and only the primary segment
+// reports "sold out". The command function builds the hold command for a segment.
 func (a Area) Hold(ctx context.Context, likely []stock.SegmentNo,
 	command func(stock.SegmentNo) stock.Command) (stock.Answer, error) {
 	worst := stock.Answer{Code: stock.CodeAllHeld}
@@ -58,8 +58,9 @@ func (a Area) Hold(ctx context.Context, likely []stock.SegmentNo,
 	return a.HoldAtHome(ctx, command(a.Segments[0]), worst)
 }
 
-// HoldAtHome consolidates the area's free units in its primary segment and executes cmd there. worst is the rejection
-// from earlier attempts. It returns ErrAreaMoves if consolidation repeatedly stays incomplete.
+// HoldAtHome consolidates the area's free units in its primary segment and executes cmd there. The worst parameter is
+// the rejection from earlier attempts. HoldAtHome returns ErrAreaMoves if several attempts at consolidation all remain
+// incomplete.
 func (a Area) HoldAtHome(ctx context.Context, cmd stock.Command, worst stock.Answer) (stock.Answer, error) {
 	for range consolidateTries {
 		complete := a.World.Gather(ctx, a)
@@ -103,9 +104,9 @@ func Take(ctx context.Context, w AreaWorld, g stock.Untaken) bool {
 	return err == nil && answer.Code != stock.CodeBusy
 }
 
-// Bring consolidates the free units of all other segments, and pending transfers, in the primary segment. It returns
-// false if it may have missed units, because a segment was unreachable or a transfer between two other segments was in
-// flight.
+// Bring consolidates the area's free units: it transfers them from all other segments to the primary segment, and
+// completes pending transfers to that segment. It returns false if it may have missed units, because a segment was
+// unreachable or a transfer between two other segments was in flight.
 func (a Area) Bring(ctx context.Context) (complete bool) {
 	_, stable := a.pendingGrants(ctx)
 	others := a.Segments[1:]

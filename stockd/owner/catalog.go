@@ -7,8 +7,8 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// segmentLoad is an in-flight load of one segment, with the requests waiting for it. Only the result numbered no is
-// accepted, because an earlier load may predate later commits.
+// segmentLoad is an in-flight load of one segment, with the requests waiting for it. A result is accepted only if its
+// load number matches, because the result of an earlier load may lack later commits.
 type segmentLoad struct {
 	no       uint64
 	requests []*request
@@ -32,8 +32,8 @@ func (c *Core) loadOnDemand(t *tenure, r *request) {
 	w.requests = append(w.requests, r)
 }
 
-// finishSegmentLoad applies the result of LoadSegments number no. It requeues the waiting requests, or rejects them as
-// retryable if their segment was not loaded.
+// finishSegmentLoad applies the result of the LoadSegments effect with the given load number. It requeues the waiting
+// requests, or rejects them as retryable if their segment was not loaded.
 func (c *Core) finishSegmentLoad(t *tenure, no uint64, loaded []LoadedSegment) {
 	for _, l := range loaded {
 		if w := t.loads[SegmentRef{l.Event, l.Segment, t.part}]; w != nil && w.no == no {

@@ -7,8 +7,9 @@ import (
 )
 
 // claimWanted claims the partitions that this node should own but does not, with one claim in flight at a time.
-// Partitions with stock or a waiting room go first. Empty ones follow when those are served, or after 10*ClaimEvery if
-// another node keeps them, for example because they are hot.
+// Partitions that are in use (with stock or a waiting room) are claimed first. Empty partitions follow once the in-use
+// ones are served, or after 10*ClaimEvery if another node keeps an in-use partition, for example during a traffic
+// burst.
 func (c *Core) claimWanted() {
 	if c.claiming || c.closing || !c.leaseValid() || c.now.Mono < c.claimAt {
 		return
@@ -112,7 +113,8 @@ func (c *Core) unclaim(parts []stock.PartitionID) {
 	}
 }
 
-// handleNudged cancels the claim backoff for released partitions that this node should own.
+// handleNudged handles the notification that partitions were released. It cancels the claim backoff for those that this
+// node should own.
 func (c *Core) handleNudged(in Nudged) {
 	for _, p := range in.Parts {
 		if int(p) >= len(c.parts) || !c.wanted(p) {
@@ -125,8 +127,8 @@ func (c *Core) handleNudged(in Nudged) {
 	}
 }
 
-// handleOvertaken drops partitions that were claimed under a newer epoch. It delays reclaiming them, so that two
-// processes with the same node ID do not keep taking them from each other.
+// handleOvertaken drops partitions that were claimed under a newer epoch. It delays the next claim, so that two
+// processes with the same node ID do not keep taking the partitions from each other.
 func (c *Core) handleOvertaken(in Overtaken) {
 	for _, pe := range in.Parts {
 		if int(pe.Part) < len(c.parts) {
@@ -137,8 +139,8 @@ func (c *Core) handleOvertaken(in Overtaken) {
 	}
 }
 
-// handleNamed schedules a claim for idle partitions that the ledger assigns to this session, so that they are served or
-// handed over. The claim is delayed because the rows may predate a handover.
+// handleNamed schedules a claim for partitions that the ledger assigns to this session but that are idle here, so that
+// they are served or handed over. The claim is delayed because the ledger's rows may have been read before a handover.
 func (c *Core) handleNamed(in Named) {
 	if in.Session != c.session.id {
 		return

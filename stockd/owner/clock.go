@@ -37,8 +37,9 @@ func (c *Clock) At(mono time.Duration) time.Time {
 	return c.last
 }
 
-// Reading records a ledger timestamp taken between the monotonic times sent and received, and returns the resulting
-// adjustment. It ignores a reading that is consistent with the current estimate but less precise.
+// Reading records a ledger timestamp and returns the resulting clock adjustment. The sent and received parameters are
+// the monotonic times of the query and its response. A reading that agrees with the current estimate but is less
+// precise is ignored.
 func (c *Clock) Reading(sent, received time.Duration, ledger time.Time) time.Duration {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -16,8 +16,8 @@ type Config struct {
 	SessionTTL time.Duration
 	// RenewEvery is the interval between session renewals. Default SessionTTL/3.
 	RenewEvery time.Duration
-	// Guard is how long before its session expires the node stops accepting operations, in addition to 0.5% for clock
-	// drift. Default SessionTTL/10.
+	// Guard is a safety margin: the node stops accepting operations this long before its session expires. A further 0.5%
+	// of the TTL is subtracted for clock drift. Default SessionTTL/10.
 	Guard time.Duration
 	// Lanes is the number of flush connections. Partition p uses lane p % Lanes. Default 2.
 	Lanes int
@@ -38,7 +38,7 @@ type Config struct {
 	// BalanceAfter is how long the cluster membership must be stable before partitions with stock are rebalanced. Default
 	// 10 s.
 	BalanceAfter time.Duration
-	// EmptyAfter is the same delay for empty partitions, whose handovers are not rate limited. Default 300 ms.
+	// EmptyAfter is like BalanceAfter, but for empty partitions, whose handovers are not rate limited. Default 300 ms.
 	EmptyAfter time.Duration
 	// BalanceMax is the maximum number of concurrent rebalancing handovers of partitions with stock. Default 8.
 	BalanceMax int
@@ -56,8 +56,8 @@ const (
 	movesPerSecond = 64  // cluster-wide rate limit for rebalancing partitions with stock
 	loadChunk      = 256 // maximum partitions per Load
 	releaseChunk   = 512 // maximum partitions per Release
-	// releaseLives is a soft limit on the holds per Release; a partition is never split. It lets the next owners load the
-	// first partitions while later ones are being released.
+	// releaseLives is a soft limit on the number of hold TTLs in one Release; a partition is never split across Releases.
+	// The limit lets the next owners load the first partitions while later ones are still being released.
 	releaseLives     = 4096
 	housekeepEvery   = 50 * time.Millisecond
 	expireMax        = 64  // maximum expiries per segment and sweep

@@ -58,8 +58,8 @@ type partition struct {
 	retryAt  time.Duration // earliest time of the next claim
 	failures int           // consecutive failures, for the reload backoff
 	previous *tenure       // ended tenure with a batch still in flight; its requests take precedence
-	// ours is set if the ledger may list this node's session as the owner. Such a partition is reclaimed and handed over
-	// even if it is no longer wanted, because no other node can claim it while the session is valid.
+	// The ours flag is set if the ledger may list this node's session as the owner. Such a partition is reclaimed and
+	// handed over even if it is no longer wanted, because no other node can claim it while the session is valid.
 	ours    bool
 	stocked bool // the catalog lists segments in it
 	room    bool // it hosts a waiting room

@@ -11,10 +11,12 @@ import (
 // Effect is an action that the caller of Core.Step must perform.
 type Effect interface{ effect() }
 
-// OpenSession requests a new session from the ledger. The result, SessionOpened, must echo Sent.
+// OpenSession requests a new session from the ledger. The result, SessionOpened, must carry the same value in its Sent
+// field.
 type OpenSession struct{ Sent time.Duration }
 
-// Renew extends the session. The new lease is measured from Sent, a time before the request is sent.
+// Renew extends the session. The new lease is measured from the time in the Sent field, which is taken before the
+// request is sent.
 type Renew struct {
 	Session int64
 	Sent    time.Duration
@@ -39,7 +41,8 @@ type PartEpoch struct {
 // snapshot.
 type Load struct{ Parts []PartEpoch }
 
-// LoadSegments reads additional segments of partitions that are already served. The result must echo No.
+// LoadSegments reads additional segments of partitions that are already served. The result must carry the same load
+// number in its No field.
 type LoadSegments struct {
 	No       uint64
 	Parts    []PartEpoch
@@ -61,7 +64,7 @@ type Batch struct {
 	Works   []Work
 }
 
-// SendFlush commits a batch on a lane (flush connection). Resend is the number of earlier attempts.
+// SendFlush commits a batch on a lane (flush connection). The Resend field counts the earlier attempts.
 type SendFlush struct {
 	Lane   int
 	Batch  *Batch
@@ -113,7 +116,7 @@ type Reply struct {
 	RetryAfter time.Duration // set only with a Problem
 }
 
-// Serving reports that the node has started (On) or stopped serving partitions.
+// Serving reports that the node has started serving partitions, or has stopped if the On field is false.
 type Serving struct {
 	Parts   []PartEpoch
 	On      bool
@@ -137,8 +140,8 @@ type SegmentState struct {
 	// Run is the length of the longest run of free public seats. It is also 0 from nodes that do not report it.
 	Run   int32 `json:",omitempty"`
 	Seats []byte
-	// Lots contains the named allocations' shares of Counts, and Allocations the allocation of each seat. Both are empty
-	// if all stock is public.
+	// The Lots field holds each named allocation's share of the counts, and the Allocations field holds the allocation of
+	// each seat. Both fields are empty if all stock is public.
 	Lots        []stock.Lot `json:",omitempty"`
 	Allocations []uint8     `json:",omitempty"`
 }

@@ -13,8 +13,8 @@ import (
 )
 
 // balance starts handing over the partitions that other nodes should own. Empty partitions move all at once after
-// EmptyAfter. Those with stock or a waiting room are rate limited and wait for BalanceAfter, so that a flapping node
-// does not move them.
+// Config.EmptyAfter. Partitions with stock or a waiting room are rate limited and wait for Config.BalanceAfter, so that
+// a node that repeatedly joins and leaves does not cause handovers.
 func (c *Core) balance() {
 	if c.closing || c.table == nil || !c.leaseValid() {
 		return
@@ -86,8 +86,8 @@ func (c *Core) drain() {
 	}
 }
 
-// releaseDrained releases the draining partitions that have no unsettled operations. During shutdown it holds back
-// empty partitions, so that they do not compete with in-use ones for the ledger and the next owners.
+// releaseDrained releases the draining partitions whose operations have all completed. During shutdown it delays the
+// empty partitions, so that partitions in use reach the ledger and their next owners first.
 func (c *Core) releaseDrained() {
 	if c.draining == 0 {
 		return

@@ -8,11 +8,11 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// sweep expires overdue holds and requests ledger checks for legs that are due. It is only cleanup: the engine enforces
-// deadlines when it applies a command.
+// sweep expires overdue holds, and requests ledger checks for the sub-holds (legs) that are due for one. It is only
+// cleanup: the engine enforces deadlines when it applies a command.
 //
-// Timers fire on whole seconds, so sweep normally runs once per second. It runs again sooner if the last sweep found
-// work, of which it does a bounded amount, or skipped a segment.
+// Timers fire on whole seconds, so sweep normally runs once per second. Each sweep does a bounded amount of work, and
+// the next one runs sooner if it found work or skipped a segment.
 func (c *Core) sweep() {
 	second := c.now.Wall / 1000
 	if c.sweepDone && second == c.sweptIn {
@@ -113,8 +113,8 @@ func (c *Core) markAllChanged() {
 // ReportAll makes the next Changed effect include every served segment.
 func (c *Core) ReportAll() { c.markAllChanged() }
 
-// Hold returns a committed hold from memory. stale is true if this node may no longer be the owner. A miss is not
-// authoritative; only the ledger can confirm it.
+// Hold returns a committed hold from memory. The stale result is true if this node may no longer be the owner. A hold
+// that is not found may still exist; only the ledger can confirm its absence.
 func (c *Core) Hold(id uuid.UUID) (view stock.HoldView, stale, ok bool) {
 	t := c.parts[stock.CoordinatorOf(id)].tenure
 	if t == nil {
@@ -151,7 +151,7 @@ func (c *Core) Engine(event stock.EventID, no stock.SegmentNo) Engine {
 	return nil
 }
 
-// StalePin is a pin whose payment has taken longer than expected.
+// StalePin is a hold that has been reserved (pinned) for a payment attempt for longer than expected.
 type StalePin struct {
 	Event   stock.EventID
 	Segment stock.SegmentNo

@@ -79,7 +79,8 @@ type Claim struct {
 	Epoch, Seq int64 // Seq is the last committed sequence number
 }
 
-// Claimed is the result of ClaimParts. Got lists the partitions of Asked that were granted.
+// Claimed is the result of ClaimParts. The Asked field lists the requested partitions, and the Got field those that
+// were granted.
 type Claimed struct {
 	Session int64
 	Asked   []stock.PartitionID
@@ -105,7 +106,8 @@ type LoadedPart struct {
 	Err      error
 }
 
-// Loaded is the result of Load or LoadSegments. For LoadSegments, Added is true and No echoes its number.
+// Loaded is the result of Load or LoadSegments. For LoadSegments, the Added field is true and the No field holds the
+// request's load number.
 type Loaded struct {
 	Parts []LoadedPart
 	Added bool
@@ -157,20 +159,21 @@ type Released struct {
 // Nudged is a hint that the partitions have just been released.
 type Nudged struct{ Parts []stock.PartitionID }
 
-// Overtaken is a hint that partitions were claimed under the given epochs. A core that serves one under an older epoch
-// was superseded by another process with the same node ID. A flush would detect that, but an idle partition would
-// otherwise stay unavailable until the session ends. A wrong hint only causes a new claim.
+// Overtaken is a hint that partitions were claimed under the given epochs. If the core serves such a partition under an
+// older epoch, another process with the same node ID has taken it over. A flush would detect the takeover, but without
+// the hint a partition with no traffic would stay unavailable until the session ends. A wrong hint only causes a new
+// claim.
 type Overtaken struct{ Parts []PartEpoch }
 
-// Named lists the partitions that the ledger recently assigned to Session. It reveals claims that committed late, after
-// their response was lost. No other node can claim such a partition while the session is valid.
+// Named lists the partitions that the ledger recently showed as owned by the given session. It reveals claims that
+// committed late, after their response was lost. No other node can claim such a partition while the session is valid.
 type Named struct {
 	Session int64
 	Parts   []stock.PartitionID
 }
 
-// LegsFollowed is the result of FollowLegs: the requested legs and the ledger rows of their holds. Legs without a row
-// are checked again later.
+// LegsFollowed is the result of FollowLegs: the requested sub-holds (legs) and the ledger rows of their multi-segment
+// holds. Legs without a row are checked again later.
 type LegsFollowed struct {
 	Legs []Leg
 	Rows []stock.WideRow
@@ -181,12 +184,12 @@ type Request struct {
 	ID      uint64
 	Part    stock.PartitionID
 	Command stock.Command
-	// Waited is how long the client has already waited, on this or another node. It counts towards Config.QueueWait; a
-	// request that has used that up is rejected immediately.
+	// Waited is how long the client has already waited, on this or another node. It counts towards the Config.QueueWait
+	// timeout; a request that has already timed out is rejected immediately.
 	Waited time.Duration
 }
 
-// Freeze pauses (On) or resumes the rebalancing of partitions with stock or a waiting room.
+// Freeze pauses the rebalancing of partitions with stock or a waiting room, or resumes it if the On field is false.
 type Freeze struct{ On bool }
 
 // Drain starts a graceful shutdown. The core hands over all partitions, ends its session and emits Stopped.

@@ -12,7 +12,7 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// operation tracks an engine operation from Apply until it is settled.
+// operation tracks an engine operation from Engine.Apply until it is committed or rolled back.
 type operation struct {
 	request  *request // nil for internal operations, such as expiry
 	op       *stock.Op
@@ -32,7 +32,7 @@ type lane struct {
 	resendAt  time.Duration
 }
 
-// sentBatch is an in-flight batch, with the operations of each of its works.
+// sentBatch is an in-flight batch, with the operations of each partition in it.
 type sentBatch struct {
 	batch *Batch
 	works [][]*operation
@@ -76,7 +76,7 @@ func (c *Core) enqueueOp(o *operation) {
 	}
 }
 
-// finishOp clears the busy marks of an operation that was committed or abandoned.
+// finishOp marks the hold and idempotency key of a committed or abandoned operation as no longer busy.
 func (c *Core) finishOp(o *operation) {
 	o.tenure.unsettled--
 	o.segment.unsettled--
@@ -106,8 +106,8 @@ func (c *Core) sendFlushes() {
 	}
 }
 
-// buildBatch moves the lane's next pending operations into a new in-flight batch. Works are sorted by partition, and
-// each keeps its operations in the order applied.
+// buildBatch moves the lane's next pending operations into a new in-flight batch. The batch has one Work per partition,
+// sorted by partition, and each Work keeps its operations in the order applied.
 func (c *Core) buildBatch(l *lane) {
 	n := min(len(l.pending), c.cfg.BatchMax)
 	for i, o := range l.pending[:n] {

@@ -2,7 +2,8 @@ package owner
 
 import "ticketrush/stockd/stock"
 
-// handleLegsFollowed frees the legs that their holds no longer need. The ledger rechecks that condition in the flush.
+// handleLegsFollowed frees the sub-holds (legs) that their multi-segment holds no longer need. The ledger rechecks that
+// condition in the flush.
 func (c *Core) handleLegsFollowed(in LegsFollowed) {
 	rows := make(map[[16]byte]stock.WideRow, len(in.Rows))
 	for _, r := range in.Rows {

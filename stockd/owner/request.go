@@ -67,8 +67,8 @@ func (c *Core) admit(r *request) {
 	}
 }
 
-// ready reports whether commands for partition p can be applied now. It is false while a batch of the previous tenure
-// is in flight, because that batch's requests must be retried first if it is fenced.
+// ready reports whether commands for partition p can be applied now. It returns false while a batch from this node's
+// previous ownership of p is in flight: if that batch is fenced, its requests must be retried first.
 func (c *Core) ready(p stock.PartitionID) bool {
 	part, l := &c.parts[p], c.lane(p)
 	if part.previous != nil && part.previous.unsettled == 0 {

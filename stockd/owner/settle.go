@@ -6,7 +6,7 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// handleFlushed settles a batch whose outcome is known.
+// handleFlushed completes the operations of a batch whose outcome is known.
 func (c *Core) handleFlushed(in Flushed) {
 	l, ok := c.laneOfBatch(in.Lane, in.Batch)
 	if !ok {
@@ -47,8 +47,8 @@ func (c *Core) applyLaneQueued(l *lane) {
 	}
 }
 
-// settleOps settles the operations of a committed work, replies to their requests, and resumes the commands queued for
-// their holds.
+// settleOps passes the committed outcomes of one partition's operations to the engine, replies to their requests, and
+// resumes the commands queued for their holds.
 func (c *Core) settleOps(ops []*operation, seq int64, outcomes []stock.Outcome) {
 	t := ops[0].tenure
 	if c.parts[t.part].tenure == t {
@@ -76,7 +76,8 @@ func (c *Core) settleOps(ops []*operation, seq int64, outcomes []stock.Outcome) 
 	}
 }
 
-// handleFenced ends the tenure of a fenced work and requeues its requests, none of which was committed.
+// handleFenced handles operations that the ledger rejected because their partition has a newer owner. It ends their
+// tenure (period of ownership) and requeues their requests, none of which was committed.
 func (c *Core) handleFenced(ops []*operation) {
 	t := ops[0].tenure
 	if c.parts[t.part].tenure == t { // leave a newer tenure alone
@@ -85,7 +86,8 @@ func (c *Core) handleFenced(ops []*operation) {
 	c.requeueOps(ops)
 }
 
-// requeueOps abandons the operations of an uncommitted work and queues their requests for the next tenure.
+// requeueOps abandons operations that were not committed, and queues their requests until the partition is claimed
+// again.
 func (c *Core) requeueOps(ops []*operation) {
 	for _, o := range ops {
 		c.finishOp(o)

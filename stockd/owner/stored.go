@@ -31,11 +31,12 @@ type StoredSegment struct {
 	Quarantined []stock.Quarantined
 }
 
-// Rearm returns the hold with the deadline that applies under a new owner. After a planned handover, that is the
-// recorded remaining TTL or else the stored deadline. After a crash, the hold gets its full ttl again.
+// Rearm returns the hold with the deadline that applies under a new owner. After a planned handover, the deadline
+// follows from the recorded remaining TTL, or is the stored deadline if no TTL was recorded. After a crash, the hold
+// gets its full TTL again.
 //
 // The result is never earlier than the stored deadline. An extension is capped at MaxExpires plus one session TTL, or
-// two if a remaining TTL was recorded.
+// plus two session TTLs if a remaining TTL was recorded.
 func (h *StoredHold) Rearm(handed bool, ttl, session time.Duration, now int64) stock.HoldRow {
 	row := h.HoldRow
 	if row.Leg || handed && h.RemainingMs < 0 {
@@ -52,8 +53,9 @@ func (h *StoredHold) Rearm(handed bool, ttl, session time.Duration, now int64) s
 	return row
 }
 
-// Engines builds the engines for the stored segments of parts. empty creates a segment's engine, and rearm returns its
-// holds with their new deadlines. If loading a segment fails or panics, Engines sets Err for that partition only.
+// Engines builds the engines for the stored segments of the given partitions. The empty function creates a segment's
+// engine, and the rearm function returns the segment's holds with their new deadlines. If loading a segment fails or
+// panics, Engines sets the Err field for that partition only.
 func Engines(parts []PartEpoch, stored []StoredSegment, empty func(*StoredSegment) (*stock.Segment, error),
 	rearm func(*StoredSegment) []stock.HoldRow) []LoadedPart {
 	out := make([]LoadedPart, len(parts))

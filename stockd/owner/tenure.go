@@ -12,7 +12,7 @@ import (
 )
 
 // tenure is the state of a partition during one period of ownership, from claim to release or drop. Operations refer to
-// their tenure, so that a late flush result settles the state that produced it, never a successor's.
+// their tenure, so that a late flush result is applied to the state that produced it, never to that of a later tenure.
 type tenure struct {
 	part       stock.PartitionID
 	epoch      int64
@@ -78,8 +78,8 @@ func (t *tenure) add(loaded []LoadedSegment) {
 	}
 }
 
-// drop ends the current tenure of p, if any, and allows a new claim at retryAt. Unsent requests are queued for the next
-// tenure; in-flight ones are resolved when their batch returns.
+// drop ends this node's current tenure (period of ownership) of p, if any, and allows a new claim at retryAt. Unsent
+// requests are queued for the next tenure; in-flight requests are resolved when their batch returns.
 func (c *Core) drop(p stock.PartitionID, retryAt time.Duration) {
 	part := &c.parts[p]
 	if t := part.tenure; t != nil {

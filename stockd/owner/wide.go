@@ -49,15 +49,17 @@ const (
 	legPause   = 10 * time.Millisecond // linear backoff step
 )
 
-// WideStep is the next action for a Wide. Exactly one of Begin, Leg, Commit, Drop and Told is set.
+// WideStep is the next action in creating a multi-segment hold. Exactly one of the fields Begin, Leg, Commit, Drop and
+// Told is set.
 type WideStep struct {
 	Begin bool           // call wide_begin with Wide.Hold
 	Leg   *stock.Command // execute on the segment's owner after Wait
-	// Commit requests a call to wide_commit with Wide.Hold, Try and the seats of View. The caller sets View's deadlines.
+	// Commit requests a call to wide_commit with Wide.Hold, the attempt number (Try) and the seats in the View field. The
+	// caller sets the view's deadlines.
 	Commit bool
 	Drop   bool // call wide_drop with Try
-	// Told marks the final step, whose result is Answer or Problem. The caller should execute the cleanup commands in Free
-	// and can ignore their results.
+	// Told marks the final step, whose result is in the Answer or Problem field. The caller should execute the cleanup
+	// commands in the Free field and can ignore their results.
 	Told bool
 
 	Try     int32
@@ -105,7 +107,8 @@ func (w *Wide) releaseCommands() []stock.Command {
 	return all
 }
 
-// Begun records the result of wide_begin: an attempt number, or a negated outcome. known is false if the call failed.
+// Begun records the result of the SQL function wide_begin: an attempt number, or a negated stock.Outcome. The known
+// parameter is false if the call failed.
 func (w *Wide) Begun(code int32, known bool) {
 	switch {
 	case !known:
@@ -119,7 +122,7 @@ func (w *Wide) Begun(code int32, known bool) {
 	}
 }
 
-// Took records the result of a Leg step.
+// Took records the result of reserving one sub-hold (a step with the Leg field set).
 func (w *Wide) Took(a stock.Answer, problem Problem) {
 	switch {
 	case w.try > 1 && !w.freed:
@@ -165,8 +168,8 @@ func (w *Wide) addLeg(a *stock.Answer) {
 	}
 }
 
-// Committed records the result of wide_commit. If known is false, the hold may have been committed. The following drop
-// is then a no-op, and a retry of the request finds the hold.
+// Committed records the result of the SQL function wide_commit. If the outcome is not known, the hold may have been
+// committed. In that case the Drop step that follows is a no-op, and a retry of the request finds the hold.
 func (w *Wide) Committed(outcome stock.Outcome, known bool) {
 	switch {
 	case !known:

@@ -8,8 +8,8 @@ import (
 )
 
 const (
-	// longRun is the multiple of a party's size that a run of free seats must reach before later visitors may hold seats
-	// in the same segment. The party then fits wherever they sit.
+	// longRun is a multiple of the party size. If a segment has that many adjacent free seats, later visitors may hold
+	// seats in it too, because the party still fits wherever they sit.
 	longRun = 4
 
 	retryMin  = 5   // retry interval at the front of the waitlist, in seconds
@@ -29,8 +29,8 @@ type remainder struct {
 	taken     bool // whether any of it is reserved for an earlier visitor
 }
 
-// decide determines whether the visitor at index at may try a hold. It reserves stock for each earlier visitor in
-// order, and checks whether enough remains.
+// decide determines whether the visitor at the given waitlist index may try a hold. It reserves stock for each earlier
+// visitor in order, and checks whether enough remains.
 func (l *Waitlist) decide(now time.Time, p *waiter, at int) Turn {
 	l.remaining = l.remaining[:0]
 	free := uint64(0) // mask of categories with free stock
@@ -81,7 +81,8 @@ func (l *Waitlist) largestRun(w *Request) (run int32) {
 }
 
 // reserve sets stock aside for a visitor, and reports whether there was enough. It picks the smallest sufficient pool,
-// preferring one in which the party can sit together, or else several pools if the party accepts that.
+// preferring one in which the party can sit together. If no single pool suffices, it uses several, provided that the
+// party accepts being split.
 func (l *Waitlist) reserve(o *waiter) bool {
 	var best *remainder
 	all := int32(0)
@@ -120,7 +121,8 @@ func (p *remainder) better(o *remainder, w *Request) bool {
 	return p.free < o.free
 }
 
-// subtract reserves stock for w. If a later hold could split the party's run of seats, it reserves the whole pool.
+// subtract reserves stock for w. If a later hold could break up the adjacent seats that the party needs, it reserves
+// the whole pool.
 func (p *remainder) subtract(w *Request) {
 	p.taken = true
 	switch {

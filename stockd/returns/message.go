@@ -24,7 +24,8 @@ type Message struct {
 	Hold  uuid.UUID   `json:"hold"`
 }
 
-// Hear handles a message. It returns a decision for Asks and Refused, and the zero Turn otherwise.
+// Hear handles a message to the waitlist. It returns a decision for the message kinds Asks and Refused, and the zero
+// Turn for the other kinds.
 func (l *Waitlist) Hear(now time.Time, w Message) (t Turn) {
 	switch w.Say {
 	case Asks:

@@ -2,8 +2,8 @@ package returns
 
 import "ticketrush/stockd/stock"
 
-// rejections records which stock failed to satisfy a visitor, by the sequence number of the latest return at the time.
-// Stock returned later may still satisfy them.
+// rejections records the segments in which a visitor's hold attempts failed, each with the sequence number of the
+// latest ticket return at that time. Tickets that are returned later may still satisfy the visitor.
 type rejections struct {
 	all           uint64                     // all segments were rejected up to this return
 	some          map[stock.SegmentNo]uint64 // the same, for individual segments
@@ -30,7 +30,7 @@ func (r *rejections) rejectAttempt() {
 	}
 }
 
-// rejectedBy reports whether the pool rejected the visitor and has had no return since.
+// rejectedBy reports whether the visitor's hold failed in the pool and no tickets have been returned to the pool since.
 func (r *rejections) rejectedBy(p *pool) bool {
 	return p.returned <= r.all || r.some != nil && p.returned <= r.some[p.no]
 }

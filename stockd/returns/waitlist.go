@@ -67,7 +67,7 @@ type waiter struct {
 	rejections
 }
 
-// lastHold records a visitor's most recent hold and their demotion.
+// lastHold records a visitor's most recent hold, and whether an unpaid hold has moved them to the end of the waitlist.
 type lastHold struct {
 	hold     uuid.UUID // zero once Ended has been called for it
 	demotion uint64
@@ -96,7 +96,8 @@ func NewWaitlist(places []Place) *Waitlist {
 	return l
 }
 
-// compareWaiters orders visitors by demotion, then by edition and rank in the waiting room.
+// compareWaiters defines the waitlist order. Visitors who were demoted for an unpaid hold come last; otherwise the
+// waiting room's edition and rank decide.
 func compareWaiters(a, b *waiter) int {
 	return cmp.Or(cmp.Compare(a.demotion, b.demotion), cmp.Compare(a.Edition, b.Edition), cmp.Compare(a.Rank, b.Rank),
 		bytes.Compare(a.Tid[:], b.Tid[:]))
@@ -158,7 +159,7 @@ func (l *Waitlist) remove(tid uuid.UUID) {
 	}
 }
 
-// Open returns a visitor's last hold, unless Ended has been called for it.
+// Open returns the ID of a visitor's last hold, unless the Ended method has been called for that hold.
 func (l *Waitlist) Open(tid uuid.UUID) (hold uuid.UUID, ok bool) {
 	r, _ := l.lastHolds.Get(tid)
 	return r.hold, r.hold != uuid.Nil
@@ -184,8 +185,8 @@ func (l *Waitlist) Awaited(now time.Time) uint64 {
 	return l.awaited
 }
 
-// entryOf returns a visitor's entry and its index, creating it if needed. A full waitlist returns a new entry without
-// storing it.
+// entryOf returns a visitor's entry and its index, creating the entry if needed. If the waitlist is full, the new entry
+// is returned but not stored.
 func (l *Waitlist) entryOf(now time.Time, a Asker) (p *waiter, at int) {
 	l.sweep(now)
 	r, _ := l.lastHolds.Get(a.Tid)

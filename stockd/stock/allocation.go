@@ -75,7 +75,7 @@ func (s *Segment) assign(index int32, to Allocation) {
 	s.growAllocation(to, 1)
 }
 
-// growAllocation adds n to the capacity and free count of a, at the expense of Public.
+// growAllocation moves n units of capacity, all free, from the public allocation to allocation a.
 func (s *Segment) growAllocation(a Allocation, n int32) {
 	if a > Public {
 		c := &s.ensureAllocation(a).counts[a]
@@ -104,8 +104,8 @@ func (s *Segment) allocationOf(index int32) Allocation {
 	return Allocation(s.lots.of[index])
 }
 
-// mixed reports whether block b spans several allocations or has moving seats, so that eligibility must be checked seat
-// by seat.
+// mixed reports whether block b spans several allocations or has seats in an in-flight allocation move, so that
+// eligibility must be checked seat by seat.
 func (s *Segment) mixed(b int) bool {
 	return s.lots != nil && s.lots.mixed[b>>6]>>(b&63)&1 != 0
 }
@@ -152,7 +152,7 @@ func (s *Segment) beginSearch(allocations uint64) {
 	}
 }
 
-// eligibleBlocks returns word i of the set of blocks that have seats in the searched allocations.
+// eligibleBlocks returns the i-th 64-bit word of the bitset of blocks that have seats in the searched allocations.
 func (s *Segment) eligibleBlocks(i int) uint64 {
 	if s.lots == nil {
 		return -(s.searchMask & 1)

@@ -22,7 +22,8 @@ type Allot struct {
 	Seats []byte `json:"seats,omitempty"`
 	// Quantity is the maximum number to move, best seats first. Zero means all.
 	Quantity int32 `json:"quantity,omitempty"`
-	// Resize makes the step set an area's capacity to its original capacity plus Added. A resize is all or nothing.
+	// Resize makes the step set an area's capacity to its original capacity plus the value of the Added field. A resize is
+	// all or nothing.
 	Resize bool  `json:"resize,omitempty"`
 	Added  int32 `json:"added,omitempty"`
 	// Gather makes an area's primary segment return CodeAllHeld if it has too few free units, so that the caller can

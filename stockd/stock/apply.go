@@ -259,8 +259,8 @@ func (s *Segment) sameSeats(lines []OrderLine, h *hold) bool {
 	return slices.EqualFunc(indexes, h.seats, func(i int32, seat heldSeat) bool { return i == seat.index })
 }
 
-// applyRelease releases a hold on request. If the hold has an order, the command must name it, because both end
-// together.
+// applyRelease releases a hold on request. If the hold has an order, the command must name that order, because the hold
+// and the order end together.
 func (s *Segment) applyRelease(cmd *Command, h *hold) Effect {
 	switch {
 	case h.state != Held || cmd.Order == (uuid.UUID{}) && h.order != (uuid.UUID{}):
@@ -271,8 +271,8 @@ func (s *Segment) applyRelease(cmd *Command, h *hold) Effect {
 	return Effect{Op: s.startTransition(cmd, h, Available)}
 }
 
-// applyPayment executes a pin, unpin or sell command. It does not check the deadline: the order leaves pending_payment
-// before the pin is requested, and from then on only the order can end the hold.
+// applyPayment executes a pin, unpin or sell command. It does not check the hold's deadline: the order leaves the state
+// pending_payment before the pin is requested, and from then on only the order can end the hold.
 func (s *Segment) applyPayment(cmd *Command, h *hold, now int64) Effect {
 	if cmd.Order == (uuid.UUID{}) {
 		return reject(CodeInvalid)

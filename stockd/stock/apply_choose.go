@@ -13,7 +13,7 @@ type choice struct {
 	substituted bool
 }
 
-// validAsk reports whether ask is well-formed, independently of any segment.
+// validAsk reports whether a request for seats or units is well-formed, independently of any segment.
 func validAsk(ask *Ask) bool {
 	if ask.Together < TogetherPreferred || ask.Together > TogetherAny || ask.Orphans < OrphansAvoid ||
 		ask.Orphans > OrphansAllow {
@@ -144,8 +144,8 @@ func (s *Segment) noFitAnswer(k int, ask *Ask, f filter, now int64) Answer {
 	return Answer{Code: CodeNotTogether, LargestRun: s.largestRun(f)}
 }
 
-// chooseNamed selects the seats listed in ask. If some are taken, it substitutes equivalent seats when ask.Nearest is
-// set, and otherwise suggests them as alternatives.
+// chooseNamed selects the specific seats that the request lists. If some are taken, it finds equivalent seats. It
+// substitutes them if ask.Nearest is set, and otherwise suggests them as alternatives.
 func (s *Segment) chooseNamed(ask *Ask) (choice, Answer) {
 	var conflicts []SeatID
 	seats := s.chosen[:0]

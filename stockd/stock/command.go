@@ -32,8 +32,9 @@ type Command struct {
 	Segment SegmentNo `json:"segment"`
 	// Hold is the ID of the hold to create or change, or of the capacity transfer or allocation move.
 	Hold uuid.UUID `json:"hold"`
-	// Other is the peer in a capacity transfer. For KindGrantOut it is the receiver, and Ask.Quantity is the maximum to
-	// send (0 means half of the free units). For KindGrantIn it is the sender, and Ask.Quantity is the amount sent.
+	// Other is the peer segment in a capacity transfer. For KindGrantOut, the peer is the receiver, and Ask.Quantity is
+	// the maximum to send (0 means half of the free units). For KindGrantIn, the peer is the sender, and Ask.Quantity is
+	// the amount sent.
 	Other SegmentNo `json:"other,omitempty"`
 	// Request identifies the caller and the idempotency key. It is zero for internal commands, such as expiry.
 	Request Request `json:"request"`
@@ -43,9 +44,10 @@ type Command struct {
 	TTL int64 `json:"ttl_ms,omitempty"`
 	// MaxTTL limits the hold's total lifetime including extensions, in milliseconds, for KindHold.
 	MaxTTL int64 `json:"max_ttl_ms,omitempty"`
-	// Quotas lists the purchase limits that a new hold counts against, each once. A real-name sale adds one document quota
-	// per ticket, in the order of Ask. A leg lists only the documents of its own tickets. Its quotas are charged through
-	// the hold's ledger row, and the leg returns them only on a refund.
+	// Quotas lists the purchase limits that a new hold counts against, each once. A sale of named tickets adds one quota
+	// per ticket for the holder's identity document, in the order of the requested tickets. A sub-hold (leg) lists only
+	// the documents of its own tickets. A leg's quotas are charged through the ledger row of its multi-segment hold, and
+	// the leg releases them only on a refund.
 	Quotas []Quota `json:"quotas,omitempty"`
 	// Order and Attempt identify the payment attempt for pin, unpin, sell and refund. KindOrder, and a release that ends
 	// an order, use only Order.
@@ -86,8 +88,8 @@ const (
 // Limits is the maximum number of seats per buyer in an event, indexed by Dimension. Zero means unlimited.
 type Limits [dimensions]int32
 
-// Quota is a purchase limit: at most Limit seats of an event may be held, pinned or sold under Key. A document quota
-// counts one seat; any other quota counts all seats of the hold.
+// Quota is a purchase limit. The Limit field is the maximum number of an event's seats that may be held, pinned or sold
+// under the same Key. A quota for an identity document counts one seat; any other quota counts all seats of the hold.
 type Quota struct {
 	Dimension Dimension `json:"dimension"`
 	Key       uuid.UUID `json:"key"` // hash of the tid, account or document
@@ -117,7 +119,8 @@ const (
 	OrphansAllow
 )
 
-// Ask specifies the contents of a hold: either specific Seats, or a Quantity of best-available seats or area units.
+// Ask specifies the contents of a hold: either a list of specific seats, or a quantity of best-available seats or area
+// units.
 type Ask struct {
 	Seats []SeatAsk `json:"seats,omitempty"`
 	// Quantity is the number of seats or units for the segment to select. It must be 0 if Seats is set.

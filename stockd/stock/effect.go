@@ -28,8 +28,9 @@ func Pack(states []State) []byte {
 	return b
 }
 
-// Effect is the result of Segment.Apply. If Op is set, the caller must commit and settle it before responding.
-// Otherwise Answer is a rejection that needs no commit and can be returned immediately.
+// Effect is the result of Segment.Apply. If the Op field is set, the caller must commit the operation and pass it to
+// Segment.Settle before responding. Otherwise the Answer field holds a rejection that needs no commit and can be
+// returned immediately.
 type Effect struct {
 	Op     *Op
 	Answer Answer
@@ -173,8 +174,8 @@ type HeldSeat struct {
 // Counts contains a segment's totals. Free + Held + Paying + Sold always equals Capacity.
 type Counts struct {
 	Capacity, Free, Held, Paying, Sold int32
-	// Apart and Named are set in counts that cover only some allocations. Apart is the capacity of the excluded named
-	// allocations. Named reports that Public is excluded.
+	// The Apart and Named fields are set in counts that cover only some allocations. Apart is the capacity of the excluded
+	// named allocations. Named is true if the public allocation is excluded.
 	Apart int32 `json:"-"`
 	Named bool  `json:"-"`
 }

@@ -5,11 +5,12 @@ import "math"
 // indexedRun is the longest run length that is indexed. Searches for longer runs use this length as a prefilter.
 const indexedRun = 8
 
-// index speeds up the best-available search. For each run length it records which blocks have a free run, which have
-// one that leaves no orphan, and the distance of the best such run. Accessible and companion seats are excluded.
+// index speeds up the best-available search. A run is a sequence of adjacent free seats. For each run length, the index
+// records which blocks have such a run, which have one that leaves no orphan (an isolated free seat), and the distance
+// of the nearest orphan-free run. Accessible and companion seats are excluded.
 //
-// In a mixed block, orphans depend on the buyer's allocations. The index treats all its runs as orphan-free, and the
-// search rechecks them.
+// In a block that spans several allocations, orphans depend on the buyer's allocations. The index treats all runs of
+// such a block as orphan-free, and the search rechecks them.
 type index struct {
 	has, legal [indexedRun][]uint64 // block sets by run length - 1: any run; an orphan-free run
 	// bound[k][b] is the distance of the nearest orphan-free run of length k in block b, or +Inf if there is none.
@@ -57,8 +58,8 @@ func (s *Segment) updateIndex(x *index, b int) {
 	}
 }
 
-// set returns the blocks that may contain a run of k seats, and a lower bound on the run's distance for each block. If
-// legal is set, only orphan-free runs are needed.
+// set returns the blocks that may contain k adjacent free seats, and for each block a lower bound on their distance to
+// the focal point. If the legal parameter is true, only seats that leave no orphan (an isolated free seat) qualify.
 func (x *index) set(k int, legal bool) ([]uint64, []float32) {
 	switch {
 	case k > indexedRun:

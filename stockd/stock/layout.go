@@ -99,7 +99,7 @@ func (l *Layout) categoryMask(b int, cats uint64) uint64 {
 	return mask
 }
 
-// categoryWord returns word i of the set of blocks that contain a category in cats.
+// categoryWord returns the i-th 64-bit word of the bitset of blocks that contain a category in the mask cats.
 func (l *Layout) categoryWord(i int, cats uint64) uint64 {
 	var word uint64
 	for c, set := range l.catBlocks {

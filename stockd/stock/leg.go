@@ -8,8 +8,8 @@ package stock
 // legCheckMs is the interval at which a leg is checked against its hold's ledger row.
 const legCheckMs = 2000
 
-// applyLegRetry handles a request for a leg that already exists. A leg from another attempt yields CodeBusy until it is
-// freed.
+// applyLegRetry handles a request for a sub-hold (leg) that already exists. If the leg belongs to another attempt, the
+// result is CodeBusy until that leg is freed.
 func (s *Segment) applyLegRetry(cmd *Command, h *hold) Effect {
 	switch {
 	case !h.leg:
@@ -31,8 +31,8 @@ func (s *Segment) applyUnleg(cmd *Command, h *hold) Effect {
 	return Effect{Op: op}
 }
 
-// Legs returns up to limit legs that are due to be checked against the ledger, and restarts their check interval. After
-// Load, all legs are due.
+// Legs returns up to limit sub-holds (legs) that are due to be checked against the ledger, and restarts their check
+// interval. After Load, all legs are due.
 func (s *Segment) Legs(now int64, limit int) []Leg {
 	var due []Leg
 	for s.legs != 0 && len(due) < limit {

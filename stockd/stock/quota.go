@@ -2,7 +2,8 @@ package stock
 
 import "slices"
 
-// validQuotas reports whether quotas has either no documents or one per ticket, and none is bound to a seat yet.
+// validQuotas reports whether the list has either no identity document quotas or one per ticket, and none of them is
+// bound to a seat yet.
 func validQuotas(quotas []Quota, ask *Ask) bool {
 	documents := 0
 	for _, q := range quotas {
@@ -82,8 +83,8 @@ const (
 	smallLimitSpan   Outcome = 100
 )
 
-// OutcomeLimit returns the outcome for a hold that exceeds the limit in dimension, where the buyer already has used
-// seats.
+// OutcomeLimit returns the outcome for a hold that exceeds the purchase limit in the given dimension. The used
+// parameter is the number of seats that the buyer already has.
 func OutcomeLimit(dimension Dimension, used int32) Outcome {
 	used = min(max(used, 0), usedMax(dimension))
 	if dimension <= wideDimensions {
@@ -100,8 +101,8 @@ func usedMax(dimension Dimension) int32 {
 	return int32(smallLimitSpan) - 1
 }
 
-// Limit decodes an outcome from OutcomeLimit. used is -1 if the count was too large to encode. For any other outcome,
-// Limit returns zeros.
+// Limit decodes an outcome created by OutcomeLimit into the dimension and the number of seats used, which is -1 if it
+// was too large to encode. For any other outcome, Limit returns zeros.
 func (o Outcome) Limit() (dimension Dimension, used int32) {
 	switch {
 	case o < outcomeLimit:

@@ -16,9 +16,9 @@ func runsOf(w uint64, k int) uint64 {
 	return w
 }
 
-// orphanFreeStarts filters starts to the runs of length k that leave no orphan on either side. around is the bitmap of
-// free seats that could become orphans. Existing orphans need no special case, because they cannot be adjacent to a
-// run.
+// orphanFreeStarts returns those of the given start positions at which k adjacent seats leave no orphan (an isolated
+// free seat) on either side. The around parameter is the bitmap of free seats that could become orphans. Existing
+// orphans need no special case, because they cannot be adjacent to the chosen seats.
 func orphanFreeStarts(starts, around uint64, k int) uint64 {
 	left := around << 1 &^ (around << 2)
 	right := around >> k &^ (around >> (k + 1))

@@ -49,8 +49,8 @@ func (s *Segment) generalSeats(b int, f filter) uint64 {
 	return s.offered(b) &^ blk.special
 }
 
-// candidateBlocks returns word i of set, restricted to the searched allocations and f's categories. It ignores set if f
-// includes companion seats.
+// candidateBlocks returns the i-th 64-bit word of the given bitset of blocks, restricted to the searched allocations
+// and f's categories. If f includes companion seats, it starts from all blocks instead of the bitset.
 func (s *Segment) candidateBlocks(set []uint64, i int, f filter) uint64 {
 	w := set[i]
 	if f.companions {
@@ -65,8 +65,8 @@ func (s *Segment) candidateBlocks(set []uint64, i int, f filter) uint64 {
 	return w
 }
 
-// runStarts returns the start positions of the runs of k seats in block b that match f. If legal is set, it omits runs
-// that leave an orphan.
+// runStarts returns a bitmap of the positions in block b at which k adjacent free seats match f. If the legal parameter
+// is true, it omits positions that leave an orphan (an isolated free seat).
 func (s *Segment) runStarts(b, k int, legal bool, f filter) uint64 {
 	around := s.generalSeats(b, f)
 	if bits.OnesCount64(around) < k {
@@ -156,8 +156,8 @@ func (s *Segment) pickRun(b, start, k int) {
 	}
 }
 
-// choose tries each best-available strategy in order and stores the selected seats in s.picked. It returns the rung
-// that succeeded, or 0 if none did.
+// choose tries each best-available strategy in order and stores the selected seats in s.picked. It returns the Rung
+// constant of the strategy that succeeded, or 0 if none did.
 func (s *Segment) choose(k int, ask *Ask, f filter) int8 {
 	s.picked = s.picked[:0]
 	if ask.Orphans != OrphansAllow {
@@ -210,7 +210,7 @@ func (s *Segment) meetsOrphanRule(ask *Ask, f filter) bool {
 	return ask.Orphans != OrphansNever || !s.leavesSingle(s.picked, f)
 }
 
-// leavesSingle reports whether taking seats would create a new orphan.
+// leavesSingle reports whether taking the given seats would create a new orphan (an isolated free seat).
 func (s *Segment) leavesSingle(seats []int32, f filter) bool {
 	for _, index := range seats {
 		b, _ := s.layout.bit(index)

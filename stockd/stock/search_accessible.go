@@ -9,7 +9,8 @@ import (
 const anchorsAccessible = 32
 
 // pickAccessible selects k seats, of which ask.Accessible are accessible seats as close together as possible. The rest
-// of the party gets their companion seats first, then the nearest other seats. It returns the rung, or 0 on failure.
+// of the party gets the linked companion seats first, then the nearest other seats. It returns the Rung constant that
+// describes the seating, or 0 on failure.
 func (s *Segment) pickAccessible(k int, ask *Ask) int8 {
 	free := s.freeAccessible(ask.Categories)
 	if len(free) < int(ask.Accessible) {
@@ -91,8 +92,8 @@ func (s *Segment) pickAroundAnchor(anchor int32, accessible []int32, k int, ask 
 	return sum
 }
 
-// openAround returns the free seats that match f in the given seat's block and its neighbours, or in every block if all
-// is set.
+// openAround returns the free seats that match f in the given seat's block and its neighbours. If the all parameter is
+// true, it searches every block.
 func (s *Segment) openAround(index int32, f filter, all bool) []int32 {
 	home, _ := s.layout.bit(index)
 	var open []int32

@@ -25,8 +25,8 @@ func (s *Segment) gap(a, b int32) int {
 	return farGap + int(max(d, -d))
 }
 
-// pickEquivalent selects a replacement for the wanted seats: the same number, in the same categories, as close as
-// possible. It returns the rung, or 0 on failure.
+// pickEquivalent selects a replacement for the wanted seats: as many seats, in the same categories, as close as
+// possible. It returns the Rung constant that describes the seating, or 0 on failure.
 func (s *Segment) pickEquivalent(wanted []SeatAsk, ask *Ask) int8 {
 	var cats uint64
 	accessible := int32(0)
@@ -83,8 +83,8 @@ func closestBit(w uint64, at int) int {
 	return best
 }
 
-// replaceEach keeps the wanted seats that are free and replaces each other one with the nearest equivalent seat. It
-// returns the rung, or 0 on failure.
+// replaceEach keeps the wanted seats that are free and replaces each taken seat with the nearest equivalent one. It
+// returns the Rung constant that describes the seating, or 0 on failure.
 func (s *Segment) replaceEach(wanted []SeatAsk) int8 {
 	s.picked = s.picked[:0]
 	for _, w := range wanted {

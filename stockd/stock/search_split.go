@@ -73,8 +73,8 @@ func (s *Segment) pickNear(k int, f filter) bool {
 	return best != nil
 }
 
-// pickAround selects k seats from the block anchor and its neighbours. spread is larger the more distant the blocks
-// used.
+// pickAround selects k seats from the anchor block and its neighbours. The spread result grows with the distance of the
+// blocks that it used.
 func (s *Segment) pickAround(anchor, k int, f filter) (spread int, ok bool) {
 	s.picked = s.picked[:0]
 	rest := s.pickPieces(anchor, k, f)
@@ -92,8 +92,8 @@ func (s *Segment) pickAround(anchor, k int, f filter) (spread int, ok bool) {
 	return spread, rest == 0
 }
 
-// pickPieces selects runs of at least two seats in block b for up to rest guests, never leaving exactly one unseated.
-// It returns the number still unseated.
+// pickPieces seats as many of the remaining guests as possible in block b, in groups of at least two adjacent seats. It
+// never leaves exactly one guest unseated, and returns the number still unseated.
 func (s *Segment) pickPieces(b, rest int, f filter) int {
 	for open := s.openSeats(b, f); rest > 0; {
 		k := min(longestOf(open), rest)

@@ -78,8 +78,8 @@ type hold struct {
 	substituted            bool
 }
 
-// heldSeat is a seat or unit of a hold. ver is used only for units; seat versions are in Segment.ver. ticket is the
-// position of the seat's ticket in the request, and is needed only while the hold is created.
+// heldSeat is a seat or unit of a hold. The ver field is used only for units; seat versions are in Segment.ver. The
+// ticket field is the position of the seat's ticket in the request, and is needed only while the hold is created.
 type heldSeat struct {
 	index      int32
 	ver        int32
@@ -100,8 +100,8 @@ func NewArea(event EventID, no SegmentNo, capacity int32) *Segment {
 	return NewShare(event, no, no, capacity)
 }
 
-// NewShare returns one segment of a sharded area. capacity is its current share, and home is the area's primary (first)
-// segment.
+// NewShare returns one segment of a sharded area, with its current share of the area's capacity. The home parameter is
+// the area's primary (first) segment.
 func NewShare(event EventID, no, home SegmentNo, capacity int32) *Segment {
 	s := &Segment{event: event, no: no, home: home, capacity: capacity}
 	s.reset()
@@ -184,8 +184,8 @@ func (s *Segment) States(to []State) []State {
 // an area it returns the number of free public units.
 func (s *Segment) LargestRun() int32 { return s.largestRunIn(Public) }
 
-// Pins returns the idle holds pinned at or before olderThan (Unix ms), oldest first. Pins restored by Load always
-// qualify.
+// Pins returns the holds that were pinned at or before olderThan (Unix ms) and have no operation in flight, oldest
+// first. Pins restored by Load always qualify.
 func (s *Segment) Pins(olderThan int64) []Pin {
 	var pins []Pin
 	for at := s.pins; at != 0; {

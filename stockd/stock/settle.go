@@ -8,8 +8,8 @@ const expiryRetryMs = 1000
 // Settle finalizes or rolls back op according to the ledger's outcome, and returns the result for the client.
 // Operations must be settled in the order in which they were applied.
 //
-// CodeReplay with a nil Hold means that only the ledger has a record of the request, because its hold has ended or it
-// was of another kind. The caller must then build the response from that record.
+// A result with CodeReplay and a nil Hold field means that only the ledger has a record of the request, because the
+// hold has ended or the request was of another kind. The caller must then build the response from that record.
 func (s *Segment) Settle(op *Op, outcome Outcome, now int64) Answer {
 	answer := s.settle(op, outcome, now)
 	if len(s.quarantined) > 0 {

@@ -114,18 +114,18 @@ type Untaken struct {
 // All is the Grant.Quantity that transfers all free units.
 const All = MaxIndex
 
-// Tail returns the free count at or below which an area is consolidated in its primary segment. It is one maximum-size
-// hold per segment, capped at an eighth of the area's capacity, opened.
+// Tail returns the number of free units at or below which an area is consolidated in its primary segment. The threshold
+// is one maximum-size hold per segment, capped at an eighth of the area's capacity (the opened parameter).
 func Tail(segments int, opened int32) int32 {
 	return max(1, min(int32(segments)*QuantityMax, opened/8))
 }
 
-// Balance returns the capacity transfer, if any, that segment self should start. shares lists all segments of the area,
-// primary first, and opened is the area's capacity.
+// Balance returns the capacity transfer, if any, that the segment self should start. The shares parameter lists all
+// segments of the area, primary first, and the opened parameter is the area's capacity.
 //
-// Once the total free count is at most Tail, self sends all its free units to the primary segment. Above twice Tail, a
-// segment with less than a quarter of the average requests half of the free units of the segment that has the most. The
-// gap between the thresholds prevents oscillation.
+// Once the area's free count is at most the [Tail] threshold, the segment sends all its free units to the primary
+// segment. Above twice that threshold, a segment with less than a quarter of the average free count requests half of
+// the free units of the segment that has the most. The gap between the thresholds prevents oscillation.
 func Balance(self SegmentNo, shares []Share, opened int32) (Grant, bool) {
 	var total, ownFree int32
 	var largest Share

@@ -13,8 +13,8 @@ type Life struct {
 	RemainingMs int64
 }
 
-// Lives returns the remaining TTL of each committed hold whose deadline differs from the ledger's, sorted by ID. An
-// overdue hold has 0 remaining. Such holds exist only after a crash, or after a handover that included some.
+// Lives returns the remaining TTL of each committed hold whose deadline differs from the ledger's, sorted by ID. The
+// TTL of an overdue hold is 0. Deadlines differ only after a crash, or after a handover that passed on such TTLs.
 func (s *Segment) Lives(now int64) []Life {
 	var lives []Life
 	for id, slot := range s.byID {

@@ -46,7 +46,8 @@ type WideRow struct {
 	Try   int32
 }
 
-// Keeps reports whether the hold still needs a leg that was reserved in attempt try.
+// Keeps reports whether the multi-segment hold still needs a sub-hold (leg) that was reserved in the attempt with the
+// given number.
 func (r WideRow) Keeps(try int32) bool {
 	return r.Try <= try && (r.State == HoldTrying || r.State == HoldHeld)
 }

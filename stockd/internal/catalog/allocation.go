@@ -10,7 +10,8 @@ import (
 // Allocation is a named part of an event's stock with its own access rule.
 type Allocation = ledger.Allocation
 
-// Access rules of an allocation. An API key may buy from any allocation that it names, except with AccessNobody.
+// Access rules of an allocation. An API key may buy from any allocation that the request names, unless the allocation's
+// rule is AccessNobody.
 const (
 	AccessEverybody = "everybody"
 	AccessCode      = "code"

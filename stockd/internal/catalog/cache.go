@@ -83,8 +83,8 @@ func (m *Cache) Refresh(ctx context.Context, onChange func()) error {
 	return errors.Join(problems...)
 }
 
-// readEvents returns all events, sorted by number. It reuses those in before whose rows have not changed. An event that
-// fails to load is omitted and reported in problems, so that the others stay on sale.
+// readEvents returns all events, sorted by number. It reuses the events of the previous catalog whose rows have not
+// changed. An event that fails to load is omitted and reported in the problems result, so that the others stay on sale.
 func (m *Cache) readEvents(ctx context.Context, before *Catalog) (events []*Event, problems []error, err error) {
 	all, err := m.store.EventStamps(ctx)
 	if err != nil {

@@ -50,8 +50,8 @@ func ReadChart(o chart.Options, body []byte) (ChartInfo, []byte, error) {
 	return ChartInfo{ID: c.id, Digest: c.digest, Chart: c.chart, Compiled: c.compiled, Warnings: warnings}, text, nil
 }
 
-// CreateChart validates a chart file and stores it for an organiser, or for the operator if organiser is empty. created
-// is false if the organiser already had the chart.
+// CreateChart validates a chart file and stores it for an organiser, or for the operator if organiser is empty. The
+// created result is false if the organiser already had the chart.
 func (m *Cache) CreateChart(ctx context.Context, o chart.Options, body []byte,
 	organiser string) (info ChartInfo, created bool, err error) {
 	read, text, err := ReadChart(o, body)
@@ -113,7 +113,8 @@ func (c *chartCache) reset() {
 	c.all = nil
 }
 
-// dropUnused evicts the charts that no unpacked event uses and that were not accessed since the last call.
+// dropUnused evicts the compiled charts that no event currently refers to and that were not accessed since the last
+// call.
 func (c *chartCache) dropUnused(events []*Event) {
 	used := map[uuid.UUID]bool{}
 	for _, e := range events {

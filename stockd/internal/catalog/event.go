@@ -154,7 +154,7 @@ func (e *Event) Price(category, typ int16) (Tier, bool) {
 	return e.Tiers[at], true
 }
 
-// Offered returns c without the seats or units that have no price.
+// Offered returns the counts c minus the seats or units that have no price and therefore cannot be sold.
 func (s *Segment) Offered(c stock.Counts) stock.Counts {
 	if !c.Named { // unpriced stock always stays in the public allocation
 		c.Capacity, c.Free = max(0, c.Capacity-s.Unsold), max(0, c.Free-s.Unsold)
@@ -162,8 +162,9 @@ func (s *Segment) Offered(c stock.Counts) stock.Counts {
 	return c
 }
 
-// Area returns the offered counts of a segment. For the primary segment of a split area it returns the sum over the
-// whole area, in which capacity in transfer counts as free. known is false if counts lacks any of the segments.
+// Area returns a segment's counts, excluding stock without a price. For the primary segment of a split area it returns
+// the sum over the whole area, where capacity in transfer is treated as free. The known result is false if the counts
+// map lacks any of the area's segments.
 func (e *Event) Area(no stock.SegmentNo, counts map[stock.SegmentNo]stock.Counts) (sum stock.Counts, known bool) {
 	s := e.Segment(no)
 	if len(s.Shares) == 0 || counts[no].Named { // named allocations exist only in the primary segment
@@ -182,8 +183,8 @@ func (e *Event) Area(no stock.SegmentNo, counts map[stock.SegmentNo]stock.Counts
 	return sum, true
 }
 
-// Areas returns the offered counts for the segments in counts. Each area has a single entry, under its primary segment,
-// that is summed from all. An area is omitted if all lacks any of its segments.
+// Areas returns the entries of the counts map, excluding stock without a price. Each area has a single entry, under its
+// primary segment, which is summed from the second map. An area is omitted if the second map lacks any of its segments.
 func (e *Event) Areas(counts, all map[stock.SegmentNo]stock.Counts) map[stock.SegmentNo]stock.Counts {
 	out := make(map[stock.SegmentNo]stock.Counts, len(counts))
 	for no, c := range counts {
@@ -198,7 +199,8 @@ func (e *Event) Areas(counts, all map[stock.SegmentNo]stock.Counts) map[stock.Se
 	return out
 }
 
-// OnlyAreas reports whether no segment of seats has any of the categories. A zero mask matches all categories.
+// OnlyAreas reports whether the categories in the mask occur only in general admission areas, that is, in no seated
+// segment. A zero mask matches all categories.
 func OnlyAreas(e *Event, categories uint64) bool {
 	for i := range e.Segments {
 		if s := &e.Segments[i]; !s.Area && (categories == 0 || s.Categories&categories != 0) {
@@ -217,5 +219,6 @@ type FormerTerms struct {
 // RankedSegments returns the event's segment numbers, best score first. The caller must not modify the slice.
 func RankedSegments(e *Event) []stock.SegmentNo { return e.ranked }
 
-// Layout returns the seat layout of a segment. It is nil for an area, and while the event's chart is packed.
+// Layout returns the seat layout of a segment. It is nil for an area, and while the chart of a past event is
+// compressed.
 func Layout(s *Segment) *stock.Layout { return s.layout }

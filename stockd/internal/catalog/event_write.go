@@ -112,8 +112,9 @@ func (in *NewEvent) toRow(c *storedChart) (row ledger.Event, seats []ledger.Seat
 	return row, seats, nil
 }
 
-// planSegments returns the segments and seats of a chart. It splits areas of more than share units: the primary segment
-// keeps the chart's number, and the others are numbered after the chart's last segment.
+// planSegments returns the segments and seats of a chart. The share parameter is the number of units above which an
+// area is split. The primary segment of a split area keeps its number from the chart, and the others are numbered after
+// the chart's last segment.
 func planSegments(c *chart.Compiled, share int32) (segments []ledger.SegmentInfo, seats []ledger.SeatInfo) {
 	var shares []ledger.SegmentInfo
 	for i := range c.Segments {

@@ -16,12 +16,12 @@ import (
 	"ticketrush/stockd/textfile"
 )
 
-// Line is one input value: a command-line argument or a non-empty line of a file. Where gives its position, for
-// messages.
+// Line is one input value: a command-line argument or a non-empty line of a file. The Where field gives its position,
+// for messages.
 type Line struct{ Where, Text string }
 
 // ReadLines returns args followed by the non-empty lines of the file at path, if any; "-" is standard input. Errors are
-// prefixed with flag.
+// prefixed with the given flag name.
 func ReadLines(args []string, flag, path string) ([]Line, error) {
 	var input []Line
 	for i, arg := range args {
@@ -110,8 +110,8 @@ func TicketItems(ctx context.Context, adopter *ledger.Adopter, keys order.Ticket
 	return items
 }
 
-// AdoptAll adopts the items and prints each result. It continues past rejected items and fails at the end if there were
-// any. Any other error stops it immediately.
+// AdoptAll writes the lost payments or tickets back into the ledger and prints each result. It continues past rejected
+// items and fails at the end if there were any. Any other error stops it immediately.
 func AdoptAll(out io.Writer, items []Item) error {
 	var adopted, present, rejected int
 	for _, item := range items {
