@@ -40,7 +40,7 @@ type LostSale struct {
 	Refunded int64             // the amount that the provider has refunded and the ledger lacks
 }
 
-// Adopted describes a sale after its adoption.
+// Adopted describes a lost sale after it was written back into the ledger (adopted).
 type Adopted struct {
 	Event string // slug
 	Order uuid.UUID
@@ -52,7 +52,7 @@ type Adopted struct {
 }
 
 // Adopter writes lost sales back into the ledger, each in one transaction. It takes the affected partitions from their
-// owners, so call Finish at the end. Its methods return ErrNotAdopted, ErrNotOwner or ErrHalted.
+// owners, so call Finish at the end. Its methods may return ErrNotAdopted, ErrNotOwner or ErrHalted.
 type Adopter struct {
 	DB  *DB
 	Who string // for the audit log
@@ -69,8 +69,8 @@ type eventSeat struct {
 	seat  stock.SeatID
 }
 
-// Present registers a ticket that a buyer holds, so that a rebuilt order keeps it instead of getting a new code.
-// Register the newest ticket of a seat first.
+// Present registers a ticket that a buyer holds, so that a rebuilt order keeps that ticket's code instead of getting a
+// new one. If a seat has several tickets, register the newest first.
 func (a *Adopter) Present(t LostTicket) {
 	if a.presented == nil {
 		a.presented = map[eventSeat][]LostTicket{}
@@ -155,7 +155,7 @@ func (a *adoption) begin(ctx context.Context) (err error) {
 	return err
 }
 
-// Payment adopts a lost sale, identified by its payment, with all of its seats.
+// Payment writes a lost sale, identified by its payment, back into the ledger with all of its seats.
 func (a *Adopter) Payment(ctx context.Context, sale LostSale) (Adopted, error) {
 	p := &sale.Payment
 	return a.run(ctx, sale.Event, "payment "+p.Provider+" "+p.ProviderRef, func(t *adoption) (Adopted, error) {
@@ -163,8 +163,9 @@ func (a *Adopter) Payment(ctx context.Context, sale LostSale) (Adopted, error) {
 	})
 }
 
-// Ticket adopts a ticket with its ID and code. If its order and payment survived, that whole order is completed.
-// Otherwise the ticket gets a placeholder order, from which the adoption of its payment takes it over.
+// Ticket writes a lost ticket back into the ledger with its ID and code. If its order and payment survived, that whole
+// order is completed. Otherwise the ticket gets a placeholder order, and moves to its real order when the payment is
+// adopted.
 func (a *Adopter) Ticket(ctx context.Context, ticket LostTicket) (Adopted, error) {
 	return a.run(ctx, ticket.Event, "ticket "+ticket.ID.String(), func(t *adoption) (Adopted, error) {
 		return t.adoptTicket(ctx, ticket)
@@ -220,9 +221,9 @@ func (a *adoption) adoptTicket(ctx context.Context, t LostTicket) (Adopted, erro
 	return result, err
 }
 
-// resolveTicket ends the quarantine of a ticket's seat for the order that the ticket's ID derives from, and reports
-// whether it found such an order. The ID of a transferred or renamed ticket derives from none; if guess is set, such a
-// ticket matches when the seat is quarantined for exactly one order.
+// resolveTicket finds the order from which the ticket's ID was derived, and ends the quarantine of the ticket's seat
+// for that order. It reports whether it found the order. The ID of a transferred or renamed ticket is not derived from
+// an order; if the guess parameter is true, such a ticket matches when its seat is quarantined for exactly one order.
 func (a *adoption) resolveTicket(ctx context.Context, t LostTicket, guess bool) (bool, error) {
 	rows, err := a.q.QuarantineOfSeat(ctx, a.event.ID, t.Seat)
 	if err != nil {

@@ -13,8 +13,8 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// adoptSale advances an order to issued, or to paid if its payment is not captured, from whichever state survived the
-// loss. If ticket is not nil, it is issued for its seat.
+// adoptSale advances an order from whichever state survived the loss to the state issued, or to the state paid if its
+// payment is not captured. If a ticket is given, it is used as the ticket for its seat.
 func (a *adoption) adoptSale(ctx context.Context, sale *LostSale, ticket *LostTicket) (Adopted, error) {
 	order, err := a.mergeWithLedger(ctx, sale)
 	if err != nil {
@@ -133,8 +133,8 @@ func (a *adoption) mergeWithLedger(ctx context.Context, sale *LostSale) (Order, 
 	return order, nil
 }
 
-// pay frees the sale's seats, pins them under a new hold, and decides the order. It returns the placeholder orders that
-// it took seats from, and sets order.Segment to that of the new hold.
+// pay frees the sale's seats, pins them under a new hold, and marks the order as paid. It returns the placeholder
+// orders that it took seats from, and sets order.Segment to the segment of the new hold.
 func (a *adoption) pay(ctx context.Context, sale *LostSale, order *Order,
 	evidence []db.QuarantineOfOrderRow) (map[stock.SeatID]uuid.UUID, error) {
 	p := &sale.Payment
@@ -182,8 +182,8 @@ func (a *adoption) pay(ctx context.Context, sale *LostSale, order *Order,
 	return placeholders, err
 }
 
-// freeSeats makes the sale's seats available. It ends unpaid holds and the placeholders of the sale's own tickets, and
-// returns the latter by seat.
+// freeSeats makes the sale's seats available. It ends unpaid holds, and the placeholder orders of the sale's own
+// tickets. It returns those placeholders by seat.
 func (a *adoption) freeSeats(ctx context.Context, sale *LostSale,
 	evidence []db.QuarantineOfOrderRow) (map[stock.SeatID]uuid.UUID, error) {
 	p := &sale.Payment
@@ -231,8 +231,8 @@ func (a *adoption) freeSeats(ctx context.Context, sale *LostSale,
 	return placeholders, nil
 }
 
-// issue issues a ticket for each seat of a paid order. It prefers the placeholder's ticket, then a presented one, and
-// otherwise signs a new ticket with the ID of the lost one.
+// issue issues a ticket for each seat of a paid order. It prefers the ticket of a placeholder order, then a ticket
+// registered with Adopter.Present, and otherwise signs a new ticket with the ID of the lost one.
 func (a *adoption) issue(ctx context.Context, sale *LostSale, given *LostTicket,
 	placeholders map[stock.SeatID]uuid.UUID, evidence []db.QuarantineOfOrderRow) error {
 	p := &sale.Payment

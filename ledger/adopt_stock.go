@@ -108,7 +108,8 @@ func (a *adoption) seatsOf(ctx context.Context, lines []stock.OrderLine) ([]db.L
 	return rows, nil
 }
 
-// endHold ends a hold with its unpaid order, and frees its seats. payment is the one being adopted.
+// endHold ends a hold with its unpaid order, and frees its seats. The payment parameter is the ID of the payment being
+// adopted.
 func (a *adoption) endHold(ctx context.Context, id, payment uuid.UUID) error {
 	row, err := a.q.HoldGet(ctx, id)
 	if err != nil {
@@ -140,8 +141,8 @@ func (a *adoption) endHold(ctx context.Context, id, payment uuid.UUID) error {
 	return a.moveSeats(ctx, op, seats, stock.Available)
 }
 
-// holdSeats creates a hold on the lines' seats, which must be available. wide reports whether they span several
-// segments.
+// holdSeats creates a hold on the seats of the order lines, which must be available. The wide result reports whether
+// they span several segments.
 func (a *adoption) holdSeats(ctx context.Context, lines []stock.OrderLine) (hold uuid.UUID, wide bool, err error) {
 	seats, err := a.seatsOf(ctx, lines)
 	if err != nil {

@@ -57,8 +57,8 @@ func (s Stock) CountsIn(allocations uint64) map[stock.SegmentNo]stock.Counts {
 	return counts
 }
 
-// StockOf reads the state of segments from one snapshot, in the form that their owners report. If seats is false, it
-// reads only the totals.
+// StockOf reads the state of segments from one snapshot, in the form that their owners report. If the seats parameter
+// is false, it reads only the totals.
 func (l *DB) StockOf(ctx context.Context, event stock.EventID, segments []stock.SegmentNo, seats bool) (Stock, error) {
 	rows, err := l.StockOfSegments(ctx, seats, event, convertInts[int32](segments))
 	all := make(Stock, len(rows))

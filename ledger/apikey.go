@@ -46,9 +46,9 @@ func (l *DB) APIKeyInsert(ctx context.Context, k APIKey, key string) error {
 		Scopes: k.Scopes, Hash: hash, Organiser: k.Organiser, EndsAt: nullTime(k.EndsAt)})
 }
 
-// keyHashes returns the two hashes under which a key may be stored. A key with an organiser or an expiry uses the
-// restricted hash, so that older nodes, which would ignore the restriction, do not find it. The NUL byte keeps a
-// request from sending that hash's input as a key.
+// keyHashes returns the two hashes under which an API key may be stored. A key with an organiser or an expiry uses the
+// restricted hash, so that older nodes, which would ignore the restriction, do not find it. The input of the restricted
+// hash contains a NUL byte, so a request cannot pass that input off as an unrestricted key.
 func keyHashes(key string) (unrestricted, restricted []byte) {
 	a, b := sha256.Sum256([]byte(key)), sha256.Sum256([]byte("limited\x00"+key))
 	return a[:], b[:]
@@ -84,7 +84,7 @@ func (l *DB) APIKeyList(ctx context.Context) ([]APIKey, error) {
 	return keys, err
 }
 
-// Audit appends an entry to the audit log. detail may be nil, and from may be the zero address.
+// Audit appends an entry to the audit log. The detail may be nil, and the client address may be the zero address.
 func (l *DB) Audit(ctx context.Context, actor, action, subject string, detail json.RawMessage, from netip.Addr) error {
 	var address pqtype.Inet
 	if from.IsValid() {

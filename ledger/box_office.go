@@ -78,9 +78,9 @@ func (l *DB) DeskSell(ctx context.Context, sale *DeskSale, now time.Time) error 
 	})
 }
 
-// PaymentsWithhold starts the first payment attempt of orders, and stores their free payments as voided until DeskSell
-// completes them. After a crash, workers complete a free order without a payment, but let an order with a voided
-// payment expire. On ErrNotPaid no attempt was started.
+// PaymentsWithhold starts the first payment attempt of each order, and stores its free payment as voided until DeskSell
+// completes the sale. This guards against a crash in between: workers would complete a free order that has no payment,
+// but they let an order with a voided payment expire. If it returns ErrNotPaid, no attempt was started.
 func (l *DB) PaymentsWithhold(ctx context.Context, payments []Payment, until, now time.Time) error {
 	rows := paymentRows(payments, steps.PaymentVoided)
 	return l.inTx(ctx, func(tx *db.Queries) error {

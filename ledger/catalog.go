@@ -257,8 +257,8 @@ func (l *DB) Events(ctx context.Context) ([]Event, error) {
 	return l.EventsBeside(ctx, ids, func(uuid.UUID, int32) bool { return false })
 }
 
-// EventsBeside returns the events with the given IDs. It omits the prices, segments and allocations of events for which
-// known returns true, since those change only with the event's version.
+// EventsBeside returns the events with the given IDs. If the known callback reports that the caller already has an
+// event's version, that event's prices, segments and allocations are omitted, since they change only with the version.
 func (l *DB) EventsBeside(ctx context.Context, ids []int32, known func(id uuid.UUID, ver int32) bool) ([]Event, error) {
 	rows, err := l.EventList(ctx, ids)
 	if err != nil {

@@ -34,11 +34,11 @@ type CheckinVerdict struct {
 	First      Scan   // if Again, the earliest such scan
 }
 
-// CheckIn stores a live scan, and reports whether any ticket for its seat was scanned before, at any gate. The scan of
-// a void ticket is not stored. A retried request gets the same verdict.
+// CheckIn stores an online ticket scan, and reports whether any ticket for the same seat was scanned before, at any
+// gate. The scan of a void ticket is not stored. A retried request gets the same verdict.
 //
-// The lock on the ticket serializes the check-ins of its seat: a seat has one valid ticket, and voiding it needs the
-// same lock. Transfers, name changes and buyers' refunds take it before they look for a check-in.
+// The lock on the ticket serializes the check-ins of its seat: a seat has one valid ticket, and voiding that ticket
+// needs the same lock. Transfers, name changes and buyers' refunds take the lock before they look for a check-in.
 func (l *DB) CheckIn(ctx context.Context, event stock.EventID, s Scan, apiKey,
 	request uuid.UUID) (v CheckinVerdict, err error) {
 	err = l.inTx(ctx, func(tx *db.Queries) error {
@@ -82,8 +82,9 @@ func (l *DB) CheckIn(ctx context.Context, event stock.EventID, s Scan, apiKey,
 	return v, err
 }
 
-// CheckInLate stores scans that gates made offline, including those of void tickets, whose holders have entered. It is
-// idempotent. Again is set for all but the earliest scan of a seat. The verdicts are in the order of the scans.
+// CheckInLate stores scans that gates made offline. It stores scans of void tickets too, because their holders have
+// entered. It is idempotent. The verdicts are in the order of the scans, and their Again field is set for all but the
+// earliest scan of a seat.
 func (l *DB) CheckInLate(ctx context.Context, event stock.EventID, scans []Scan, apiKey uuid.UUID) ([]CheckinVerdict,
 	error) {
 	out := make([]CheckinVerdict, len(scans))

@@ -22,7 +22,8 @@ type CodeTerms struct {
 	Presale     bool           `json:"presale,omitempty"`     // valid before the sale opens
 	Places      uint8          `json:"places,omitempty"`      // queue places with priority
 	Discount    stock.Discount `json:"discount,omitzero"`
-	// ByOperator is true if the operator issued the queue places, which are then valid regardless of the room's owner.
+	// ByOperator is true if the operator issued the priority queue places. They are then valid whichever organiser owns
+	// the waiting room.
 	ByOperator bool `json:"by_operator,omitempty"`
 }
 

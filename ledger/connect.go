@@ -61,19 +61,22 @@ func openPool(dsn string, connections int) (*sql.DB, error) {
 	return pgconn.NewGroup().Open(options, connections), nil
 }
 
-// laneSettings configures the session of a lane. Planning each call would halve the throughput of small batches, so it
-// forces generic plans. Those may be made while the tables are empty, so it allows only one index lookup per array
-// element. No statement in ledger.flush joins two arrays.
+// laneSettings configures the Postgres session of a lane (flush connection). It forces generic plans, because planning
+// each call would halve the throughput of small batches. Generic plans may be made while the tables are empty, so the
+// settings permit only plans with one index lookup per array element. No statement in ledger.flush joins two arrays.
 //
-// The SELECT makes the backend keep its memory between flushes. glibc trims the heap above twice the size of the
-// largest block that the process has freed. Without such a block the threshold is 128 kB, less than a flush uses.
+// The SELECT makes the backend keep its memory between flushes, by allocating and freeing a large block. glibc trims
+// the heap above twice the size of the largest block that the process has freed. Without such a block the threshold is
+// 128 kB, less than a flush uses.
 const laneSettings = `SET plan_cache_mode = force_generic_plan; SET jit = off; SET search_path = ledger;
 	SET enable_seqscan = off; SET enable_bitmapscan = off; SET enable_hashjoin = off; SET enable_mergejoin = off;
 	SELECT octet_length(repeat('x', 8000000))`
 
-// openLane opens the connection of a lane and prepares its statements. Closing the pool closes the connection, even
-// during a call. Calls have no timeout, but lock waits do: a resent batch waits for the locks of its first attempt, and
-// while that attempt waits for a standby, each resend would otherwise occupy another server connection.
+// openLane opens a flush connection and prepares its statements. Closing the returned pool closes the connection, even
+// during a call.
+//
+// Calls have no timeout, but lock waits do. A resent batch waits for the locks of its first attempt. If that attempt is
+// waiting for a standby, each resend would occupy another server connection unless it timed out.
 func (l *DB) openLane(ctx context.Context, queries ...string) (_ *sql.DB, prepared []*sql.Stmt, err error) {
 	if err := l.group.Wait(ctx); err != nil {
 		return nil, nil, err

@@ -36,8 +36,9 @@ func (l *DB) ContactsInsert(ctx context.Context, contacts []Contact) error {
 	return l.Queries.ContactsInsert(ctx, orders, sealed, addressed, words)
 }
 
-// ContactChange sets the buyer pseudonym of an order, and replaces its contact with the result of change. change
-// receives the current encrypted contact, or nil. The order is locked, so a concurrent erasure cannot be undone.
+// ContactChange sets the buyer pseudonym of an order, and replaces its contact details with the result of the change
+// callback. The callback receives the current encrypted details, or nil. The order is locked, so the update cannot undo
+// a concurrent erasure.
 func (l *DB) ContactChange(ctx context.Context, order uuid.UUID, buyer string, change func([]byte) Contact) error {
 	return l.inTx(ctx, func(tx *db.Queries) error {
 		if _, err := tx.OrdersLock(ctx, []uuid.UUID{order}); err != nil {

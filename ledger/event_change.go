@@ -105,8 +105,9 @@ func (l *DB) EventChanges(ctx context.Context, event stock.EventID, after int32)
 	return changes, nil
 }
 
-// addFormerTerms loads the former terms of events whose rows and then prices have been read. If the prices changed
-// between those two reads, it restores the prices that match the row's version.
+// addFormerTerms loads the former terms of events. The caller has read the events' rows first and their prices
+// afterwards. If the prices changed between those two reads, addFormerTerms restores the prices that match the row's
+// version.
 func (l *DB) addFormerTerms(ctx context.Context, numbers []int32, of func(stock.EventID) *Event) error {
 	rows, err := l.FormerTermsList(ctx, numbers)
 	if err != nil {

@@ -22,8 +22,9 @@ var (
 // null while any order of the event is paid or can still be paid.
 type MassRefund = db.MassRefundGetRow
 
-// EventCancel permanently closes an event and starts its mass refund with the ID mass, which the order service
-// processes. again reports that the event was already cancelled. Errors: ErrNotFound, ErrEventHeld.
+// EventCancel permanently closes an event and starts the refund of all its orders, which the order service processes.
+// The mass parameter is the ID of that mass refund. The again result is true if the event was already cancelled.
+// Errors: ErrNotFound, ErrEventHeld.
 func (l *DB) EventCancel(ctx context.Context, event stock.EventID, mass uuid.UUID, reason, actor string,
 	now time.Time) (again bool, err error) {
 	code, err := l.Queries.EventCancel(ctx, int32(event), mass, reason, actor, now)
@@ -44,8 +45,8 @@ type EventTimes struct {
 	StartsAt, EndsAt, SalesUntil, RefundsUntil time.Time
 }
 
-// EventPostpone moves an event to another date. again reports that it already had these times. Errors: ErrNotFound,
-// ErrEventCancelled, ErrEventHeld.
+// EventPostpone moves an event to another date. The again result is true if the event already had these times. Errors:
+// ErrNotFound, ErrEventCancelled, ErrEventHeld.
 func (l *DB) EventPostpone(ctx context.Context, event stock.EventID, to EventTimes) (again bool, err error) {
 	code, err := l.Queries.EventPostpone(ctx, int32(event), to.StartsAt, nullTime(to.RefundsUntil),
 		nullTime(to.EndsAt), nullTime(to.SalesUntil))
@@ -63,8 +64,8 @@ func (l *DB) EventPostpone(ctx context.Context, event stock.EventID, to EventTim
 }
 
 // EventRecognise recognises the revenue of an event that has taken place, and credits it to the organiser or the
-// operator. posted is false if there was nothing to post. Errors: ErrNotFound, ErrEventCancelled, ErrEventNotBegun,
-// ErrEventOnSale.
+// operator. The posted result is false if there was nothing to post. Errors: ErrNotFound, ErrEventCancelled,
+// ErrEventNotBegun, ErrEventOnSale.
 func (l *DB) EventRecognise(ctx context.Context, event stock.EventID, now time.Time) (posted bool, err error) {
 	code, err := l.Queries.EventRecognise(ctx, int32(event), now)
 	if err != nil {
@@ -118,7 +119,8 @@ type Payout struct {
 	Actor     string
 }
 
-// PayoutRecord posts a payout. again reports that it was already recorded. Errors: ErrPayoutTooMuch, ErrPayoutReused.
+// PayoutRecord posts a payout to the accounts. The again result is true if it was already recorded. Errors:
+// ErrPayoutTooMuch, ErrPayoutReused.
 func (l *DB) PayoutRecord(ctx context.Context, p Payout, now time.Time) (again bool, err error) {
 	id, err := uuid.NewV7()
 	if err != nil {

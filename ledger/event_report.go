@@ -12,8 +12,8 @@ import (
 // SegmentSales counts the held, paying and sold seats of a segment, with the revenue of the sold ones in minor units.
 type SegmentSales = db.SegmentSalesRow
 
-// TariffSales holds the sales figures of one category and ticket type. Area is the area's segment, or 0 for numbered
-// seats. For an area, use the area's own category and ignore Category.
+// TariffSales holds the sales figures of one category and ticket type. The Area field is the area's segment number, or
+// 0 for numbered seats. For an area, use the area's own category and ignore the Category field.
 type TariffSales = db.TariffSalesRow
 
 // AllocationSales holds the sales figures and the free capacity of an allocation within one category or area.
@@ -31,8 +31,8 @@ type AuditEntry struct {
 	From                   string          // client IP address; empty if unknown
 }
 
-// AuditOf returns up to limit audit entries about an event and its holds, orders and tickets, oldest first, starting
-// after the entry with the ID after.
+// AuditOf returns up to limit audit entries about an event and its holds, orders and tickets, oldest first. For
+// pagination, it returns only the entries that follow the given entry ID.
 func (l *DB) AuditOf(ctx context.Context, event stock.EventID, after int64, limit int) ([]AuditEntry, error) {
 	rows, err := l.AuditOfEvent(ctx, int32(event), after, int32(limit))
 	out := make([]AuditEntry, len(rows))

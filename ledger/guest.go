@@ -12,7 +12,7 @@ import (
 )
 
 // Guest is a guest list entry with the seats that its order still has. An erased guest has no name. The email address
-// is encrypted in Contact; only rows written by earlier versions have Email.
+// is encrypted in the Contact field; the Email field is set only in rows written by earlier versions.
 type Guest = db.GuestsRow
 
 // FreePlaces lists the free seats of a segment, or counts the free units if the segment belongs to an area.
@@ -33,8 +33,8 @@ var ErrListBusy = errors.New("the guest list is busy; retry later")
 
 const maxConcurrentLists = 2
 
-// GuestListClaim locks a guest list, so that retries of a request do not compete with it for seats. The lock is held on
-// a dedicated connection until release is called or the process exits.
+// GuestListClaim locks a guest list, so that a retry of a request does not compete with the original for seats. The
+// lock is held on a dedicated connection until the returned function is called or the process exits.
 func (l *DB) GuestListClaim(ctx context.Context, list uuid.UUID) (release func(), err error) {
 	if err := l.group.Wait(ctx); err != nil {
 		return nil, err

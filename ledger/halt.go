@@ -41,8 +41,9 @@ type Evidence struct {
 // evidenceChunk is the number of seats compared in one statement.
 const evidenceChunk = 5000
 
-// StoreEvidence stores the seats whose last movement is missing from the journal, and then records that the node has
-// reported. It returns the number of newly stored seats; if there are any, sales are halted. It is idempotent.
+// StoreEvidence stores those of a node's pinned or sold seats whose last movement is missing from the journal, and then
+// records that the node has reported. It returns the number of newly stored seats, and halts sales if there are any. It
+// is idempotent.
 func (l *DB) StoreEvidence(ctx context.Context, node string, seats []Evidence) (stored int64, err error) {
 	for chunk := range slices.Chunk(seats, evidenceChunk) {
 		p := db.EvidenceInsertParams{Node: node}

@@ -47,15 +47,16 @@ func (l *DB) InvoicesOfOrder(ctx context.Context, order uuid.UUID) ([]Invoice, e
 	return out, nil
 }
 
-// invoiceBatch is the number of orders invoiced in one transaction, which keeps their number series locked.
+// invoiceBatch is the number of orders invoiced in one transaction. The transaction locks their invoice number series
+// until it commits.
 const invoiceBatch = 100
 
 // ErrInvoicing means that another process is creating invoices.
 var ErrInvoicing = errors.New("another process is creating invoices")
 
 // InvoicesDue creates all missing invoices and credit notes, for 100 orders per commit, and returns their number. If
-// another process is doing the same, it blocks if wait is set and otherwise returns ErrInvoicing. Locked orders are
-// left for the next call.
+// another process is creating invoices, it returns ErrInvoicing, or blocks if the wait parameter is true. Locked orders
+// are left for the next call.
 func (l *DB) InvoicesDue(ctx context.Context, wait bool, now time.Time) (made int, err error) {
 	for after := uuid.Nil; ; {
 		r, err := l.Queries.InvoicesDue(ctx, after, invoiceBatch, wait, now)

@@ -44,8 +44,9 @@ func (l *DB) OpenLane(ctx context.Context) (*Lane, error) {
 // and more than once.
 func (lane *Lane) Close() error { return lane.pool.Close() }
 
-// Flush commits a batch and returns one result for each of its works. Each work is either committed or fenced as a
-// whole. After ErrUnknown, resend the same batch on a new lane. After a *ConstraintError, nothing was written.
+// Flush commits a batch and returns one result for each of its works (one partition's operations). Each work is either
+// committed or fenced as a whole. After ErrUnknown, resend the same batch on a new lane. After a *ConstraintError,
+// nothing was written.
 //
 // Flush takes no context, because a flush is never cancelled. Close the lane to stop waiting.
 func (lane *Lane) Flush(f *owner.Batch) ([]owner.WorkResult, error) {

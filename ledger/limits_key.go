@@ -13,8 +13,8 @@ var ErrKeysMismatch = errors.New("the secrets do not match the ledger")
 // NodeKeys identifies the keys in a node's secrets file.
 type NodeKeys struct {
 	Marks [][]byte // a hash of 16 bytes for each key, the current one first
-	// Rotated is true if the file's first key was removed. Older nodes record no other key, so a ledger that only they
-	// have used cannot check such a file, and accepts it.
+	// Rotated is true if the file's original key was removed. Older nodes record only that key, so a ledger that only
+	// older nodes have used cannot check such a file, and accepts it.
 	Rotated bool
 	Force   bool // accept the keys even if they do not match
 }
@@ -39,7 +39,7 @@ func (l *DB) RecordKeys(ctx context.Context, keys NodeKeys) error {
 	return err
 }
 
-// matchKeys checks the keys and returns the marks of the node that started last.
+// matchKeys checks the keys and returns the key fingerprints of the node that started last.
 func (l *DB) matchKeys(ctx context.Context, keys NodeKeys) ([][]byte, error) {
 	row, err := l.LimitsKeyMarks(ctx)
 	if errors.Is(err, ErrNotFound) {
@@ -60,9 +60,11 @@ func indexOfMark(marks [][]byte, mark []byte) int {
 	return slices.IndexFunc(marks, func(m []byte) bool { return bytes.Equal(m, mark) })
 }
 
-// LimitsKey returns the index in marks of the key that hashes accounts and documents for purchase limits. marks
-// identifies the node's keys by 16-byte hashes, current key first. The first key ever presented stays in use. If it is
-// no longer in marks, the current key replaces it, and reset reports that all counts restart from zero.
+// LimitsKey selects the key that hashes accounts and documents for purchase limits, and returns its index in marks. The
+// marks parameter holds a 16-byte fingerprint of each of the node's keys, current key first.
+//
+// The first key ever presented stays in use. If the node no longer has that key, the current key replaces it, and the
+// reset result reports that all purchase counts restart from zero.
 func (l *DB) LimitsKey(ctx context.Context, marks [][]byte) (key int, reset bool, err error) {
 	if err := l.LimitsKeyInsert(ctx, marks[0]); err != nil {
 		return 0, false, err

@@ -134,8 +134,8 @@ func (l *DB) loadStock(ctx context.Context, segments []owner.StoredSegment) erro
 	return l.loadOtherHolds(ctx, segments)
 }
 
-// loadOtherHolds reads the holds that seats refer to but that are not among their segment's active holds: the ended
-// holds of sold seats, and multi-segment holds.
+// loadOtherHolds reads the ended holds of sold seats, and multi-segment holds. Seats refer to these holds, but they are
+// not among a segment's active holds.
 func (l *DB) loadOtherHolds(ctx context.Context, segments []owner.StoredSegment) error {
 	segmentsOf := map[uuid.UUID][]*owner.StoredSegment{} // by hold
 	var sold, legs []uuid.UUID

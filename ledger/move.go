@@ -31,8 +31,8 @@ type Move struct {
 	Moved   int32 // seats or units moved so far
 }
 
-// MoveInsert stores a planned or running move. work must have at least one step. It returns ErrExists if the ID is
-// taken.
+// MoveInsert stores a planned or running allocation move, which must have at least one step. It returns ErrExists if
+// the ID is taken.
 func (l *DB) MoveInsert(ctx context.Context, m Move, work owner.Move) error {
 	steps, err := json.Marshal(work.Steps)
 	if err != nil {

@@ -55,8 +55,8 @@ func (l *DB) OrderGet(ctx context.Context, id uuid.UUID) (Order, error) {
 	return o, nil
 }
 
-// OrderMove changes an order's state and appends to its history. It returns false if the order is not in state from or
-// has a later attempt, and an error if the transition is not allowed.
+// OrderMove changes an order's state and appends to its history. It returns false if the order is not in the expected
+// state or has a later payment attempt, and an error if the transition is not allowed.
 func (l *DB) OrderMove(ctx context.Context, id uuid.UUID, from, to steps.State, event string, attempt int32,
 	reason string, now time.Time) (bool, error) {
 	return l.Queries.OrderMove(ctx, db.OrderMoveParams{ID: id, FromState: int16(from), ToState: int16(to),
@@ -64,7 +64,7 @@ func (l *DB) OrderMove(ctx context.Context, id uuid.UUID, from, to steps.State, 
 }
 
 // OrderExpire expires an order that was not paid in time, and in the same transaction enqueues the calls that void the
-// attempt's payments. It returns false if the order is not in state from or has a later attempt.
+// attempt's payments. It returns false if the order is not in the expected state or has a later payment attempt.
 func (l *DB) OrderExpire(ctx context.Context, id uuid.UUID, from steps.State, attempt int32, reason string,
 	now time.Time) (bool, error) {
 	return l.Queries.OrderExpire(ctx, id, int16(from), attempt, reason, now)
@@ -80,7 +80,7 @@ func (l *DB) OrderStuck(ctx context.Context, id uuid.UUID, attempt int32, reason
 	})
 }
 
-// PaidOrder is a paid order whose tickets are not issued yet. Payments holds only the payment that paid it.
+// PaidOrder is a paid order whose tickets are not issued yet. Its Payments field holds only the successful payment.
 type PaidOrder struct {
 	Order
 	EventUID   uuid.UUID
@@ -129,9 +129,9 @@ type NewIssue struct {
 	Tickets []NewTicket // one for each seat of the order
 }
 
-// Issue records and posts the capture of payments, and issues the tickets of their orders, in one transaction. It
-// returns an Issued constant for each order. On error no order was issued; retry them one by one to find the order that
-// the ledger rejects.
+// Issue records the capture of payments, posts it to the accounts, and issues the tickets of the orders, all in one
+// transaction. It returns one of the Issued constants for each order. On error no order was issued; retry the orders
+// one by one to find the one that the ledger rejects.
 func (l *DB) Issue(ctx context.Context, orders []NewIssue, now time.Time) ([]int32, error) {
 	p := db.IssueParams{Now: now}
 	for i, o := range orders {
@@ -151,8 +151,9 @@ func (l *DB) Issue(ctx context.Context, orders []NewIssue, now time.Time) ([]int
 	return found, err
 }
 
-// LoosePins returns up to limit orders with stale pins, which a node has not released yet, perhaps because it crashed.
-// Attempt and Hold are those of the pins. Lines, payments and prices are not set.
+// LoosePins returns up to limit orders with stale pins (seat reservations for a payment attempt) that no node has
+// released yet, perhaps because of a crash. The Attempt and Hold fields come from the pins. Lines, payments and prices
+// are not set.
 func (l *DB) LoosePins(ctx context.Context, limit int32) ([]Order, error) {
 	rows, err := l.PinsToFree(ctx, limit)
 	if err != nil {

@@ -53,9 +53,9 @@ func (l *DB) PaymentByRef(ctx context.Context, provider, ref string) (Payment, e
 	return Payment(r), err
 }
 
-// PaymentNamed resolves a payment from its ID or either of two provider references, and returns the reference that it
-// is stored under. It records name and alias as further references of the payment. It returns ErrNotFound if no payment
-// matches.
+// PaymentNamed looks up a payment by its ID or by either of two provider references (the name and alias parameters),
+// and returns the reference that it is stored under. It records both as additional references of the payment. It
+// returns ErrNotFound if no payment matches.
 func (l *DB) PaymentNamed(ctx context.Context, provider, name, alias string, payment uuid.UUID) (string, error) {
 	ref, err := l.Queries.PaymentNamed(ctx, provider, name, alias, payment)
 	if err == nil && ref == "" {

@@ -7,11 +7,13 @@ import (
 	"ticketrush/ledger/db"
 )
 
-// DeferredEvent is a payment event that was stored during a halt and is not applied yet. N is its order of arrival.
+// DeferredEvent is a payment event that was stored while sales were halted and is not applied yet. The N field is its
+// sequence number, in order of arrival.
 type DeferredEvent = db.DeferredEventListRow
 
-// ApplyDeferred applies events in one transaction, and returns their verdicts by N. An event has no verdict if another
-// node has applied it, or if it must wait for an earlier event of its payment. During a halt it returns ErrHalted.
+// ApplyDeferred applies deferred payment events in one transaction, and returns their results, keyed by
+// DeferredEvent.N. An event has no result if another node has applied it, or if it must wait for an earlier event of
+// its payment. While sales are halted, it returns ErrHalted.
 func (l *DB) ApplyDeferred(ctx context.Context, events []DeferredEvent, now time.Time) (map[int64]FactVerdict, error) {
 	ns := make([]int64, len(events))
 	for i := range events {

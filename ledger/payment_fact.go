@@ -37,10 +37,10 @@ type FactVerdict struct {
 }
 
 // PaymentTake stores payment events and applies each exactly once, in one transaction. It is the commit point of a
-// sale. If a successful payment cannot pay its order, the same transaction enqueues its void or refund.
+// sale. If a successful payment cannot pay its order, the same transaction enqueues the payment's void or refund.
 //
-// During a halt, a fact with a Body is stored for ApplyDeferred and gets steps.FactNothing. One without a Body fails
-// the call with ErrHalted.
+// While sales are halted, an event with a webhook body is stored for ApplyDeferred and gets the result
+// steps.FactNothing. An event without a body makes the call fail with ErrHalted.
 func (l *DB) PaymentTake(ctx context.Context, facts []PaymentFact, now time.Time) ([]FactVerdict, error) {
 	return paymentTake(ctx, l.Queries, facts, now)
 }

@@ -30,8 +30,8 @@ type SandboxNote struct {
 	Due          time.Time
 }
 
-// SandboxDecide atomically changes the state of a sandbox payment and enqueues note. It returns false if the payment
-// was not in state from.
+// SandboxDecide atomically changes the state of a sandbox payment and enqueues the outbox message. It returns false if
+// the payment was not in the expected state.
 func (l *DB) SandboxDecide(ctx context.Context, ref, from, to string, note SandboxNote) (bool, error) {
 	body, err := json.Marshal(note.Payload)
 	if err != nil {
@@ -42,8 +42,8 @@ func (l *DB) SandboxDecide(ctx context.Context, ref, from, to string, note Sandb
 	return n > 0, err
 }
 
-// SandboxDispute atomically changes the dispute state of a captured sandbox payment and enqueues note. It returns false
-// if there is no such payment with the dispute state from.
+// SandboxDispute atomically changes the dispute state of a captured sandbox payment and enqueues the outbox message. It
+// returns false if there is no such payment in the expected dispute state.
 func (l *DB) SandboxDispute(ctx context.Context, ref, from, to string, note SandboxNote) (bool, error) {
 	body, err := json.Marshal(note.Payload)
 	if err != nil {
@@ -63,8 +63,8 @@ const (
 	SandboxRefundUnknown // no such payment
 )
 
-// SandboxRefund requests a refund from the sandbox, in minor units, with id as the idempotency key. It enqueues either
-// sent or failed as the webhook body, depending on the result.
+// SandboxRefund requests a refund from the sandbox, in minor units, with id as the idempotency key. It enqueues a
+// webhook whose body is the sent argument if the refund succeeds, and the failed argument if it fails.
 func (l *DB) SandboxRefund(ctx context.Context, ref string, id uuid.UUID, amount int64, topic string, sent, failed any,
 	due time.Time) (int16, error) {
 	sentBody, err := json.Marshal(sent)

@@ -23,7 +23,7 @@ type Probe struct {
 	run     uuid.NullUUID
 }
 
-// Probe returns the probe for a node process. run is the unique ID of that process.
+// Probe returns the probe for a node process. The run parameter is the unique ID of that process.
 func (l *DB) Probe(run uuid.UUID) Probe {
 	return Probe{queries: l.sessions, run: uuid.NullUUID{UUID: run, Valid: run != uuid.Nil}}
 }
@@ -36,7 +36,7 @@ func (p Probe) OpenSession(ctx context.Context, node, apiAddr, internalAddr stri
 }
 
 // RenewSession writes the session's row, and extends the session to ttl from now if it is still alive. It returns the
-// zero Session, and writes nothing, if the row is missing or lacks a renewal of last.
+// zero Session, and writes nothing, if the row is missing or has lost the last acknowledged renewal.
 func (p Probe) RenewSession(ctx context.Context, last witness.Session,
 	ttl time.Duration) (renewed witness.Session, alive bool, err error) {
 	row, err := p.queries.SessionRenew(ctx, ttl.Milliseconds(), last.ID, p.run, last.Renewals)
@@ -46,17 +46,18 @@ func (p Probe) RenewSession(ctx context.Context, last witness.Session,
 	return witness.Session{ID: last.ID, Run: p.run.UUID, Renewals: row.Renewals}, row.Alive, err
 }
 
-// EndSession ends a session of this run, so that its partitions can be claimed at once.
+// EndSession ends a session of this process, so that its partitions can be claimed at once.
 func (p Probe) EndSession(ctx context.Context, id int64) error {
 	return p.queries.SessionEnd(ctx, id, p.run)
 }
 
-// Snapshot holds the ledger state that a node compares commit marks with.
+// Snapshot holds the ledger state against which a node checks its last acknowledged commits (see witness.Marks).
 type Snapshot struct {
 	witness.Ledger
 	Halt *Halt // nil unless Halted
-	// Server identifies the Postgres process that a node last recorded. Verified is true once a node has checked it
-	// against the witnesses' marks. Timeline is that of the last verified server, or else of the first recorded one.
+	// Server identifies the Postgres process that a node last recorded. Verified is true once a node has checked that this
+	// server has all commits that the nodes know of. Timeline is the timeline of the last verified server, or else of the
+	// first recorded one.
 	Server, Timeline string
 	Verified         bool
 }
@@ -108,8 +109,9 @@ func (p Probe) Halt(ctx context.Context, s *Snapshot, reason string) error {
 	return nil
 }
 
-// RecordServer records that Postgres has restarted or failed over. Sessions that expire within window of the newest one
-// become the new server's witnesses. Call it before writing a session row on that server.
+// RecordServer records that Postgres has restarted or failed over. It also selects the witnesses, that is, the sessions
+// whose nodes may know of lost commits: all that expire within the given window of the newest session. Call it before
+// writing a session row on the new server.
 func (p Probe) RecordServer(ctx context.Context, server, timeline string, window time.Duration) error {
 	return p.queries.ServerRecord(ctx, server, window.Milliseconds(), timeline)
 }
@@ -124,13 +126,15 @@ func (p Probe) Witnesses(ctx context.Context) ([]witness.Witness, error) {
 	return witnesses, err
 }
 
-// VerifyServer records that a server was checked against the marks of all its witnesses.
+// VerifyServer records that a Postgres server was checked for lost commits, using the commit marks of all its
+// witnesses.
 func (p Probe) VerifyServer(ctx context.Context, server, timeline string) error {
 	return p.queries.ServerVerify(ctx, timeline, server)
 }
 
-// MarkOf returns the commit mark of a flush, which lets nodes detect its loss, or false if all its works were fenced.
-// The works commit together, so the mark covers only the smallest, which is the cheapest to hash.
+// MarkOf returns the commit mark of a flush, which lets nodes detect the loss of that flush. It returns false if every
+// partition in the batch was fenced. The partitions commit together, so the mark covers only the smallest Work, which
+// is the cheapest to hash.
 func MarkOf(batch *owner.Batch, results []owner.WorkResult) (witness.Flush, bool) {
 	var work *owner.Work
 	for i := range results {

@@ -10,7 +10,7 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// ErrNotUnmatched means that no unmatched payment with a given reference awaits its refund.
+// ErrNotUnmatched means that a reference does not identify an unmatched payment that is awaiting its refund.
 var ErrNotUnmatched = errors.New("not an unmatched payment")
 
 // QuarantinedSeat is a seat or area unit that is withheld from sale, with the order that a node reported for it.

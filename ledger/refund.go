@@ -10,9 +10,9 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// Refund is a refund to a buyer, in minor units of Currency. Lines is true if it refunds order lines, and false if it
-// returns a payment that paid no order. Its state is decided, sent or failed; a failed refund is retried unless it is
-// Rejected.
+// Refund is a refund to a buyer, in minor units of its currency. The Lines field is true if it refunds order lines, and
+// false if it returns a payment that paid no order. Its state is "decided", "sent" or "failed"; a failed refund is
+// retried unless the Rejected field is set.
 type Refund = db.RefundsOfOrderRow
 
 // RefundRequest holds the arguments of RefundDecide.
@@ -24,8 +24,8 @@ type RefundRequest struct {
 	Reason      string         // free text
 	Void        string         // void reason of the tickets: refunded, or cancelled for a cancelled event
 	Actor       string         // "buyer", or the name of a staff member
-	// Own marks the buyer's own request, which cannot refund transferred tickets or checked-in seats. Tickets lists the
-	// tickets that were transferred back to the buyer.
+	// Own is true for the buyer's own request, which cannot refund transferred tickets or checked-in seats. The Tickets
+	// field lists the tickets that were transferred back to the buyer.
 	Own     bool
 	Tickets []uuid.UUID
 	Mass    uuid.UUID // ID of its mass refund, or zero

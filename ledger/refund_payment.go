@@ -46,8 +46,8 @@ type RefundPayment struct {
 }
 
 // RecordRefundPayment records that a refund was paid outside its provider. In one transaction it posts the payment,
-// stops the refund's retries and writes the audit entry. again reports that it was already recorded. Errors:
-// ErrNotFound, ErrRefundReference, ErrRefundNotPayable.
+// stops the refund's retries and writes the audit entry. The again result is true if the payment was already recorded.
+// Errors: ErrNotFound, ErrRefundReference, ErrRefundNotPayable.
 func (l *DB) RecordRefundPayment(ctx context.Context, p RefundPayment, now time.Time) (again bool, err error) {
 	reference := strings.TrimSpace(p.Reference)
 	if n := utf8.RuneCountInString(reference); n == 0 || n > refundReferenceMax || !utf8.ValidString(reference) ||

@@ -15,7 +15,8 @@ import (
 	"ticketrush/ledger/db"
 )
 
-// epochJump is added to epochs and session numbers after a restore. It exceeds what the lost commits can have used.
+// epochJump is added to epochs and session numbers after a restore, so that they exceed any that the lost commits can
+// have used.
 const epochJump = 1 << 20
 
 var (
@@ -23,7 +24,7 @@ var (
 	ErrNodesRun = errors.New("nodes are running on this ledger")
 	// ErrNotOwner means that an operation needs the database user that owns the schema.
 	ErrNotOwner = errors.New("this command needs the database user that owns the ledger's schema")
-	// ErrUnreported means that running nodes have not stored their evidence.
+	// ErrUnreported means that running nodes have not yet reported the sales in their memory; see StoreEvidence.
 	ErrUnreported = errors.New("running nodes have not reported which sales the ledger lacks")
 )
 
@@ -103,19 +104,21 @@ type Recovery struct {
 	Paused        []string  `json:"paused"`      // slugs of events
 	InvoiceSuffix string    `json:"invoice_suffix"`
 	LostAfter     time.Time `json:"lost_after"` // the last surviving stock commit
-	// LostEvents counts the evidence for events that the ledger lacks. It cannot be quarantined.
+	// LostEvents counts the reported sales for events that the ledger lacks. Their seats cannot be quarantined.
 	LostEvents []db.EvidenceOfLostEventsRow `json:"-"`
 }
 
 const (
-	// reportGrace is the time after a halt within which a running node reopens its session, if that was lost too.
+	// reportGrace is how long after a halt a running node may need to reopen its session, if the ledger has lost the
+	// session too.
 	reportGrace = 3 * time.Second
 	reportPoll  = 100 * time.Millisecond
 )
 
-// RestoredLost recovers a ledger that has lost commits. If nodes are running, it halts sales and waits at most wait for
-// their evidence. One transaction then quarantines the evidence, pauses the events and the refunds of unmatched
-// payments, starts new invoice series, does what Restored does, and ends the halt.
+// RestoredLost recovers a ledger that has lost commits. If nodes are running, it halts sales and waits up to the given
+// duration for them to report the sales in their memory. One transaction then quarantines the reported seats, pauses
+// the events and the refunds of unmatched payments, starts new invoice series, performs the steps of [DB.Restored], and
+// ends the halt.
 //
 // Errors: ErrNotOwner, and ErrUnreported, after which sales stay halted.
 func (l *DB) RestoredLost(ctx context.Context, actor, reason string, wait time.Duration) (*Recovery, error) {
@@ -150,8 +153,9 @@ func (l *DB) RestoredLost(ctx context.Context, actor, reason string, wait time.D
 	}
 }
 
-// collectReports locks the ledger's identity and returns the live nodes that have not reported. It halts sales if there
-// are any, since the halt makes them report. graceOver is false while further nodes may appear.
+// collectReports locks the ledger's identity row and returns the live nodes that have not yet reported their in-memory
+// sales. If there are any, it halts sales, which makes them report. The graceOver result is false while further nodes
+// may appear.
 func collectReports(ctx context.Context, tx *db.Queries, actor string) (missing []string, graceOver bool, err error) {
 	if _, err := tx.IdentityLock(ctx); err != nil {
 		return nil, false, err

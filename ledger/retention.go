@@ -25,7 +25,8 @@ type Retention struct {
 // Ended counts the deleted or erased rows by kind of data.
 type Ended map[string]int64
 
-// More reports whether any kind reached limit, in which case more rows may be due.
+// More reports whether the count for any kind of data reached the limit, in which case more rows may be due for
+// deletion.
 func (e Ended) More(limit int32) bool {
 	for _, n := range e {
 		if n >= int64(limit) {
@@ -113,8 +114,8 @@ var (
 
 // Erase removes the personal data of an order in one transaction: the names and documents on its tickets, raw payment
 // messages, refund reasons, return URLs, the client address, and the pseudonym that links it to the buyer's other
-// orders. No hashed row changes, so the ledger still reconciles. The counts are written to the audit log. force erases
-// an order that is still needed. Errors: ErrNotFound, ErrOrderLives.
+// orders. No hashed row changes, so the ledger still reconciles. The counts are written to the audit log. With the
+// force parameter, it erases even an order that is still needed. Errors: ErrNotFound, ErrOrderLives.
 func (l *DB) Erase(ctx context.Context, order uuid.UUID, actor string, force bool,
 	now time.Time) (Ended, error) {
 	erased := Ended{}
@@ -151,7 +152,7 @@ func (l *DB) Erase(ctx context.Context, order uuid.UUID, actor string, force boo
 // EraseTicket removes the personal data of a ticket's owner in one transaction: the names and documents on the ticket
 // and on the same owner's earlier and later versions of it, and the pseudonym of the receiving account. The data of the
 // buyer and of other owners is kept, and no hashed or append-only row changes. The counts are written to the audit log.
-// force erases a ticket that is still needed. Errors: ErrNotFound, ErrTicketLives.
+// With the force parameter, it erases even a ticket that is still needed. Errors: ErrNotFound, ErrTicketLives.
 func (l *DB) EraseTicket(ctx context.Context, ticket uuid.UUID, actor string, force bool,
 	now time.Time) (Ended, error) {
 	erased := Ended{}

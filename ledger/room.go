@@ -12,8 +12,9 @@ import (
 // ErrRoomLost means that the room has another owner or was reopened. The rejected write will never be applied.
 var ErrRoomLost = errors.New("the room has another owner")
 
-// Room is a registered waiting room with its last owner. Number identifies the room in passes, Fence increases each
-// time it is opened, and Seq is the number of its last batch, or 0 if it has none.
+// Room is a registered waiting room with its last owner. The Number field identifies the room in passes. Fence is a
+// fencing token that increases each time the room is opened. Seq is the number of the room's last batch, or 0 if it has
+// none.
 type Room = db.RoomsRow
 
 // RoomOwner identifies one period of ownership of a room, and fences its writes.
@@ -25,8 +26,8 @@ type RoomOwner struct {
 	Fence   int64 // set by RoomOpen
 }
 
-// RoomEnter registers a room unless its name exists, and returns the stored room. created reports whether it is new. It
-// returns ErrExists if a room with another name has the same number.
+// RoomEnter registers a waiting room unless its name exists. It returns the stored room and reports whether it is new.
+// It returns ErrExists if a room with another name has the same number.
 func (l *DB) RoomEnter(ctx context.Context, r Room) (stored Room, created bool, err error) {
 	n, err := l.RoomInsert(ctx, r.Name, r.Number, r.Part, r.Settings)
 	if err != nil {
@@ -42,9 +43,9 @@ func (l *DB) RoomByName(ctx context.Context, name string) (Room, error) {
 	return Room(r), err
 }
 
-// RoomOpen takes ownership of a room and returns o with a new fence, which rejects writes of earlier owners that are
-// still in flight. Call RoomLoad afterwards. If the outcome is unknown, call RoomOpen again. It returns ErrRoomLost if
-// the session does not own the partition at this epoch, or the partition has no such room.
+// RoomOpen takes ownership of a waiting room and returns o with a new fencing token, so that in-flight writes of
+// earlier owners are rejected. Call RoomLoad afterwards. If the outcome is unknown, call RoomOpen again. It returns
+// ErrRoomLost if the session does not own the partition at this epoch, or the partition has no such room.
 func (l *DB) RoomOpen(ctx context.Context, o RoomOwner) (RoomOwner, error) {
 	fence, err := l.Queries.RoomOpen(ctx, o.Part, o.Session, o.Epoch, o.Room)
 	if err != nil {
@@ -81,8 +82,8 @@ func (l *DB) RoomLoad(ctx context.Context, name string) (s RoomState, err error)
 // lobbyPageSize is the number of lobby rows read in one query. A row can be as large as 512 kB.
 const lobbyPageSize = 64
 
-// RoomLobby calls each with successive chunks of an edition's lobby, in order. A chunk is a sequence of 16-byte visitor
-// IDs (tids).
+// RoomLobby reads the visitors who joined a room's lobby (the period before the sale opens) in the given edition. It
+// passes them to the callback in order, in chunks. A chunk is a sequence of 16-byte visitor IDs (tids).
 func (l *DB) RoomLobby(ctx context.Context, name string, edition int32, each func(tids []byte) error) error {
 	for from := int64(0); ; {
 		rows, err := l.Queries.RoomLobby(ctx, name, edition, from, lobbyPageSize)

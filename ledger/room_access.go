@@ -22,8 +22,8 @@ type RoomAccess struct {
 	Served    bool // an edge has shared the room with the nodes
 }
 
-// Allows reports whether an organiser may attach events to the room and issue access codes for it. The operator, "",
-// always may.
+// Allows reports whether an organiser may attach events to the room and issue access codes for it. The operator,
+// represented by the empty string, is always allowed.
 func (a *RoomAccess) Allows(organiser string) bool {
 	return organiser == "" || organiser == a.Organiser || slices.Contains(a.OpenTo, organiser)
 }
@@ -55,8 +55,8 @@ func readRoomAccess(ctx context.Context, q *db.Queries, room string) (RoomAccess
 	return RoomAccess(rows[0]), nil
 }
 
-// ChangeRoomAccess confirms or replaces the owner of a room, and changes the organisers that it is open to. A nil
-// organiser keeps the owner; an unused name then becomes the operator's.
+// ChangeRoomAccess confirms or replaces the owner of a waiting room, and changes which other organisers may use it. A
+// nil organiser keeps the current owner, or assigns the room to the operator if its name is not in use yet.
 func (l *DB) ChangeRoomAccess(ctx context.Context, room string, organiser *string,
 	openTo, withdrawFrom []string) error {
 	var owner sql.NullString

@@ -34,8 +34,8 @@ type RoomBatch struct {
 	Now     time.Time
 }
 
-// digest returns a hash that distinguishes b from other batches with the same number. It excludes Now, so that a resent
-// batch has the same digest.
+// digest returns a hash that distinguishes b from other batches with the same number. It excludes the Now field, so
+// that a resent batch has the same digest.
 func (b *RoomBatch) digest() []byte {
 	h := sha256.New()
 	h.Write([]byte("ticketrush/room/v1"))

@@ -25,8 +25,8 @@ func (l *DB) SessionRenew(ctx context.Context, id int64, ttl time.Duration) (boo
 	return alive, err
 }
 
-// Clock returns the time of the database, the only clock that all nodes share. server identifies the database server,
-// and changes after a failover or a point-in-time restore.
+// Clock returns the time of the database, the only clock that all nodes share. The server result identifies the
+// database server, and changes after a failover or a point-in-time restore.
 func (l *DB) Clock(ctx context.Context) (at time.Time, server string, err error) {
 	r, err := l.sessions.Clock(ctx)
 	return r.At, r.Server, err

@@ -57,17 +57,18 @@ const (
 	ChangeCheckedIn     TicketChange = 13 // the seat is checked in; the SQL functions return ChangeTooLate for it
 )
 
-// TicketName holds the arguments for setting a ticket's holder, which voids the ticket and replaces it with NewID and
-// Code. Document is a 16-byte keyed hash, or nil. Salt is the 16-byte random salt of the holder hash in Code.
-// DocumentMax limits the event's tickets per document; 0 means unlimited. Force bypasses the deadline and the limit on
-// name changes.
+// TicketName holds the arguments for setting a ticket's holder. The ticket is voided and replaced by one with the ID
+// and code in the NewID and Code fields. Document is a 16-byte keyed hash of the holder's identity document, or nil.
+// Salt is the 16-byte random salt of the holder hash in the code. DocumentMax limits the event's tickets per document;
+// 0 means unlimited. Force bypasses the deadline and the limit on name changes.
 type TicketName = db.TicketNameParams
 
 // TicketAccept holds the arguments for accepting a transfer offer, which voids and replaces the ticket.
 type TicketAccept = db.TicketAcceptParams
 
-// TicketOffer is a transfer offer that any holder of its code can accept. It is open, accepted or cancelled. Void
-// reports that its ticket is void, and Changeable that the ticket's order is neither disputed nor ended.
+// TicketOffer is an offer to transfer a ticket, which any holder of the offer's code can accept. It is open, accepted
+// or cancelled. The Void field is true if the ticket is void. The Changeable field is true if the ticket's order is
+// neither disputed nor ended.
 type TicketOffer = db.TicketOfferByCodeRow
 
 // LineChanges counts the name changes and transfers of an order line's ticket.

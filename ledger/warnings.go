@@ -44,8 +44,8 @@ func (l *DB) ReplicationWarnings(ctx context.Context) ([]string, error) {
 	return warnings, nil
 }
 
-// NodeWarnings returns Warnings, plus one if the server's max_connections is too low for the running nodes and the
-// named one. It assumes that each node has a pool and flush lanes of the given sizes.
+// NodeWarnings returns the result of Warnings, and adds a warning if the server's max_connections is too low for the
+// running nodes plus the named node. It assumes that each node has the given pool size and number of flush connections.
 func (l *DB) NodeWarnings(ctx context.Context, node string, pool, lanes int) []string {
 	warnings := slices.Clone(l.warnings)
 	limit, err := l.ConnectionLimit(ctx, node)

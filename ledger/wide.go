@@ -11,9 +11,10 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// WideBegin starts an attempt (a try) to take a multi-segment hold, which the Wide methods manage. After tryFor, by the
-// ledger's clock, any node may drop the attempt. The result is the attempt's number if positive, 0 if another attempt
-// is in progress, and otherwise a negated stock.Outcome: replay, key reused, hold gone or over a limit.
+// WideBegin starts an attempt to create a multi-segment ("wide") hold. Once the tryFor timeout has passed by the
+// ledger's clock, any node may drop the attempt. A positive result is the attempt's number, and 0 means that another
+// attempt is in progress. A negative result is a negated stock.Outcome: OutcomeReplay, OutcomeKeyReused,
+// OutcomeHoldGone or an exceeded purchase limit.
 func (l *DB) WideBegin(ctx context.Context, h *stock.WideHold, tryFor time.Duration, now time.Time) (int32, error) {
 	p := db.WideBeginParams{
 		ID: h.ID, Event: int32(h.Event), Part: int32(stock.CoordinatorOf(h.ID)),
@@ -27,8 +28,8 @@ func (l *DB) WideBegin(ctx context.Context, h *stock.WideHold, tryFor time.Durat
 	return l.Queries.WideBegin(ctx, p)
 }
 
-// WideCommit commits a multi-segment hold once all its seats are taken. The outcome is applied, replay, key reused, not
-// trying or lacking.
+// WideCommit commits a multi-segment hold once all its seats are reserved. The result is OutcomeApplied, OutcomeReplay,
+// OutcomeKeyReused, OutcomeNotTrying or OutcomeLacking.
 func (l *DB) WideCommit(ctx context.Context, id uuid.UUID, try int32, seats []stock.SeatID,
 	deadline, maxExpires time.Time, r stock.Request, now time.Time) (stock.Outcome, error) {
 	code, err := l.Queries.WideCommit(ctx, db.WideCommitParams{
@@ -38,8 +39,8 @@ func (l *DB) WideCommit(ctx context.Context, id uuid.UUID, try int32, seats []st
 	return stock.Outcome(code), err
 }
 
-// WideExtend extends a multi-segment hold to deadline, capped at its maximum expiry. The outcome is applied, replay,
-// key reused, hold gone or order no.
+// WideExtend extends a multi-segment hold to the given deadline, capped at its maximum expiry. The result is
+// OutcomeApplied, OutcomeReplay, OutcomeKeyReused, OutcomeHoldGone or OutcomeOrderNo.
 func (l *DB) WideExtend(ctx context.Context, id uuid.UUID, deadline time.Time, r stock.Request,
 	now time.Time) (stock.Outcome, error) {
 	code, err := l.Queries.WideExtend(ctx, db.WideExtendParams{ID: id, Deadline: deadline, Scope: r.Scope, Key: r.Key,
@@ -47,8 +48,9 @@ func (l *DB) WideExtend(ctx context.Context, id uuid.UUID, deadline time.Time, r
 	return stock.Outcome(code), err
 }
 
-// WideEnd releases or expires a multi-segment hold together with its order. Unless expire is set, order must match the
-// hold's order. The outcome is applied, replay, key reused, hold gone, not expired, order no or order locked.
+// WideEnd releases or expires a multi-segment hold together with its order. For a release, the given order ID must be
+// that of the hold's order. The result is OutcomeApplied, OutcomeReplay, OutcomeKeyReused, OutcomeHoldGone,
+// OutcomeNotExpired, OutcomeOrderNo or OutcomeOrderLocked.
 func (l *DB) WideEnd(ctx context.Context, id, order uuid.UUID, expire bool, r stock.Request,
 	now time.Time) (stock.Outcome, error) {
 	code, err := l.Queries.WideEnd(ctx, db.WideEndParams{ID: id, OrderID: order, Expire: expire, Scope: r.Scope,
@@ -56,8 +58,8 @@ func (l *DB) WideEnd(ctx context.Context, id, order uuid.UUID, expire bool, r st
 	return stock.Outcome(code), err
 }
 
-// WideOrder opens the order of a multi-segment hold. The outcome is applied, replay, key reused, hold gone, order open
-// or lacking.
+// WideOrder creates the order for a multi-segment hold. The result is OutcomeApplied, OutcomeReplay, OutcomeKeyReused,
+// OutcomeHoldGone, OutcomeOrderOpen or OutcomeLacking.
 func (l *DB) WideOrder(ctx context.Context, hold uuid.UUID, o *stock.NewOrder, r stock.Request,
 	now time.Time) (stock.Outcome, error) {
 	if err := flushenc.CheckOrder(o); err != nil {

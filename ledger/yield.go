@@ -12,8 +12,8 @@ const (
 	yieldTime  = 10 * time.Second
 )
 
-// yieldingPool shrinks the request pool for a while when the server is full, so that the pool cannot keep the probe
-// and the lanes from connecting.
+// yieldingPool temporarily shrinks the request pool when the server has reached its connection limit, so that the
+// session's probe and the flush connections can still connect.
 type yieldingPool struct {
 	pool *sql.DB
 	size int

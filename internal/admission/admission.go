@@ -1,5 +1,5 @@
-// Package admission keeps the first check-in of each seat in the memory of all nodes, so that a seat cannot enter a
-// second time after Postgres has lost that check-in.
+// Package admission keeps the first check-in of each seat in the memory of all nodes, so that a ticket for that seat is
+// not admitted a second time if Postgres loses the check-in.
 package admission
 
 import (
@@ -14,7 +14,7 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// Entry is a scan that the ledger accepted as the first of its seat.
+// Entry is a ticket scan that the ledger accepted as the first check-in for its seat.
 type Entry struct {
 	Event   stock.EventID `json:"event"`
 	Seat    stock.SeatID  `json:"seat"`
@@ -48,7 +48,8 @@ type Memory struct {
 	byTicket map[uuid.UUID]seatKey
 }
 
-// Add stores the entries whose seat has none yet, and returns the stored entry for the seat of each.
+// Add stores each entry unless its seat already has one. For each given entry, it returns the entry that is now stored
+// for that seat.
 func (m *Memory) Add(entries []Entry) []Entry {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -69,9 +70,9 @@ func (m *Memory) put(e Entry) {
 	m.bySeat[e.key()], m.byTicket[e.Ticket] = e, e.key()
 }
 
-// Admit is Add on this node and all reachable peers. If any of them has another scan for an entry's seat, it returns
-// that scan. Each node stores its entry before it queries the others, so of two concurrent scans of a seat, at most one
-// gets its own entry back.
+// Admit calls Add on this node and on all reachable peers. If any node has a different scan for an entry's seat, Admit
+// returns that scan in place of the entry. Each node stores its entry before it queries the others, so if a seat is
+// scanned twice concurrently, at most one caller gets its own entry back.
 func (m *Memory) Admit(ctx context.Context, entries []Entry) []Entry {
 	stored := m.Add(entries)
 	if m.Share == nil || len(entries) == 0 {

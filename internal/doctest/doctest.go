@@ -62,7 +62,8 @@ func (p *Page) Check(t testing.TB, path string) {
 	t.Errorf("%s:%d is out of date; run %s\n got: %s\nwant: %s", path, i+1, update, gotLines[i], wantLines[i])
 }
 
-// Require returns description, and fails the test if it is blank. item names what it describes.
+// Require returns the description, and fails the test if it is blank. The item parameter names the described item in
+// the failure message.
 func Require(t testing.TB, item, description string) string {
 	t.Helper()
 	if strings.TrimSpace(description) == "" {

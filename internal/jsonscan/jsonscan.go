@@ -87,7 +87,8 @@ func Children(container []byte) iter.Seq[[]byte] {
 	}
 }
 
-// next splits off a string with its quotes, a number, a literal or a punctuation mark. The token is empty at the end.
+// next returns the first JSON token of text and the remainder. A token is a string with its quotes, a number, a literal
+// or a punctuation mark, and is empty at the end of the input.
 func next(text []byte) (token, rest []byte) {
 	for len(text) > 0 && text[0] <= ' ' {
 		text = text[1:]

@@ -14,7 +14,7 @@ import (
 
 const (
 	pollInterval = time.Second
-	// unknownThreshold tokens with an unknown key within one window cause a warning.
+	// unknownThreshold is the number of tokens with an unknown key, within one time window, that triggers a warning.
 	unknownThreshold = 20
 	window           = time.Minute
 )
@@ -28,7 +28,7 @@ type Problem struct {
 	Since time.Time
 }
 
-// Watcher updates one Verifier.
+// Watcher keeps the keys of one account.Verifier up to date.
 type Watcher struct {
 	verifier *account.Verifier
 	read     func() ([]byte, error)
@@ -42,12 +42,14 @@ type Watcher struct {
 	badFile, unknownKeys atomic.Pointer[Problem]
 }
 
-// New returns a Watcher that gets the JWK set from read. If the keys are not in a file, read returns nil.
+// New returns a Watcher that gets the JWK set from the read function. That function returns nil if the keys are not in
+// a file.
 func New(v *account.Verifier, read func() ([]byte, error), log *slog.Logger) *Watcher {
 	return &Watcher{verifier: v, read: read, log: log}
 }
 
-// Run polls until ctx ends. It compares contents, because a replaced file can keep its size and modification time.
+// Run polls the key file until ctx ends. It compares the file's contents, because a replaced file can keep its size and
+// modification time.
 func (w *Watcher) Run(ctx context.Context) {
 	tick := time.NewTicker(pollInterval)
 	defer tick.Stop()

@@ -12,8 +12,8 @@ import (
 	"github.com/lib/pq"
 )
 
-// cancelGrace is how long a call may continue after its context was cancelled. Most statements finish within it, so
-// that a client that disconnects does not cost a connection and its prepared statements.
+// cancelGrace is how long a call may continue after its context was cancelled. Most statements finish within this time,
+// so the connection and its prepared statements usually survive a client's disconnect.
 const cancelGrace = 500 * time.Millisecond
 
 // errStale makes database/sql retry on another connection. It is returned only before anything was sent.
@@ -36,7 +36,8 @@ type call struct {
 	cancelled bool
 }
 
-// begin starts a call: it applies the context to the socket, because lib/pq must not see it.
+// begin starts a call. It enforces the context through socket deadlines, because lib/pq would cancel the statement if
+// it received the context.
 func (c *conn) begin(ctx context.Context) error {
 	if !c.IsValid() {
 		return errStale
@@ -100,7 +101,7 @@ func (c *conn) end(err error) error {
 }
 
 // classify returns the error for the caller, and closes the socket or resets the group if the connection is unusable.
-// The result never wraps driver.ErrBadConn, for which database/sql would repeat the statement.
+// The result never wraps driver.ErrBadConn, because database/sql would then retry the statement.
 func (c *conn) classify(err error) error {
 	if err == nil {
 		return nil

@@ -29,7 +29,8 @@ type (
 	}
 )
 
-// conn is a connection of lib/pq that never receives a cancellable context. database/sql serializes its methods.
+// conn wraps a lib/pq connection and never passes it a cancellable context. Package database/sql serializes calls to
+// its methods.
 type conn struct {
 	inner  driverConn
 	socket *socket
@@ -45,8 +46,8 @@ type conn struct {
 // IsValid implements driver.Validator.
 func (c *conn) IsValid() bool { return c.socket.aborted.Load() == nil && c.inner.IsValid() }
 
-// ResetSession implements driver.SessionResetter. It detects a connection that the server closed while it was idle,
-// while the call can still move to another one.
+// ResetSession implements driver.SessionResetter. It detects that the server closed an idle connection, early enough
+// for database/sql to use another connection instead.
 func (c *conn) ResetSession(context.Context) error {
 	if c.IsValid() && hasInput(c.socket.Conn) && c.socket.aborted.Load() == nil {
 		c.failGroup(errSessionEnded)

@@ -17,11 +17,13 @@ import (
 // Options configures the connections of one pool.
 type Options struct {
 	Config pq.Config
-	// Settings are sent at start-up and read back. Write each value as SHOW prints it.
+	// Settings are Postgres session parameters, which are sent at start-up and read back for verification. Write each
+	// value as SHOW prints it.
 	Settings map[string]string
 	// Timeout bounds each call whose context has no deadline and is not marked by WithoutTimeout. 0 means no bound.
 	Timeout time.Duration
-	// Probe lets the pool connect while the group is unconfirmed. A call that exceeds its deadline resets the group.
+	// Probe lets the pool connect before Group.Confirm has been called. If a call on such a pool exceeds its deadline, the
+	// group is reset.
 	Probe bool
 	// FinishAbandoned lets the server finish a statement whose socket was closed, instead of aborting it.
 	FinishAbandoned bool
@@ -31,9 +33,10 @@ type Options struct {
 
 // How long a dial that has found a primary waits for the remaining hosts, in case there are two primaries.
 const (
-	// firstChoiceWait applies to an epoch's first connection. The latest timeline wins, so that all nodes agree.
+	// firstChoiceWait applies to the first connection after a reset. The primary with the latest timeline is chosen, so
+	// that all nodes agree.
 	firstChoiceWait = 100 * time.Millisecond
-	// knownServerWait applies when the primary differs from the epoch's server.
+	// knownServerWait applies when the primary that was found is not the server that the group's other connections use.
 	knownServerWait = time.Second
 )
 
@@ -125,7 +128,8 @@ type attempt struct {
 	err  error
 }
 
-// betterThan orders two primaries: the known server, then the later timeline, then the order of the hosts.
+// betterThan reports whether a's primary is preferred to b's. The server already in use is preferred, then the one with
+// the later timeline, then the host that is listed first.
 func (a attempt) betterThan(b attempt, known Server) bool {
 	switch {
 	case a.conn.server == known || b.conn.server == known:

@@ -1,8 +1,9 @@
 // Package pgconn wraps lib/pq so that a process survives a Postgres failover without acknowledging unreplicated work.
 //
-// All connections of a Group reach one run of one primary. When one breaks, the group closes them all and starts a new
-// epoch. Statements are never cancelled, because cancelling a commit that waits for a synchronous standby makes it
-// visible, and they are never repeated. A call that exceeds its deadline loses its socket and has an unknown outcome.
+// All connections of a Group reach the same server process of one primary. When a connection breaks, the group closes
+// them all and starts a new epoch (a generation of connections). Statements are never retried. They are never cancelled
+// either, because cancelling a commit that waits for a synchronous standby makes the commit visible. If a call exceeds
+// its deadline, its socket is closed and its outcome is unknown.
 package pgconn
 
 import (
@@ -28,7 +29,7 @@ const confirmationWait = 2 * time.Second
 
 func unavailable(cause error) error { return fmt.Errorf("%w: %w", ErrUnavailable, cause) }
 
-// Server identifies one run of a Postgres primary.
+// Server identifies a running Postgres primary. The value changes when the server restarts.
 type Server struct {
 	Timeline string // "system identifier/timeline", or "" if the server hides them
 	Started  string // the postmaster's start time in UTC
@@ -69,7 +70,8 @@ func NewGroup() *Group {
 // State returns the current state. It takes no lock.
 func (g *Group) State() State { return *g.state.Load() }
 
-// Changed returns a channel that is closed at the next change of Epoch or Confirmed. Call it before State.
+// Changed returns a channel that is closed when State.Epoch or State.Confirmed next changes. To avoid missing a change,
+// call Changed before reading the state.
 func (g *Group) Changed() <-chan struct{} {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -83,7 +85,8 @@ func (g *Group) Cause() error {
 	return g.cause
 }
 
-// RequireConfirmation resets the group. From now on only the probe can connect in an epoch until Confirm is called.
+// RequireConfirmation resets the group and makes every new epoch start unconfirmed. Until Confirm is called for an
+// epoch, only pools with Options.Probe can connect.
 func (g *Group) RequireConfirmation() {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -91,7 +94,7 @@ func (g *Group) RequireConfirmation() {
 	g.resetLocked(errStarting)
 }
 
-// Confirm opens the epoch for all connections. It returns false if the epoch is no longer current.
+// Confirm allows all pools to connect in the given epoch. It returns false if that epoch is no longer current.
 func (g *Group) Confirm(epoch uint64) bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -123,7 +126,8 @@ func (g *Group) resetEpoch(epoch uint64, cause error) {
 }
 
 func (g *Group) resetLocked(cause error) {
-	// The cause is only quoted: another call's deadline or SQLSTATE must not classify the calls that it interrupts.
+	// Include the cause as text without wrapping it, so that interrupted calls are not classified by another call's
+	// deadline or SQLSTATE.
 	interrupted := errors.New("all connections were reset: " + fmt.Sprint(cause))
 	for s := range g.sockets {
 		s.abort(interrupted)
@@ -171,10 +175,10 @@ func (g *Group) waitUntil(ctx context.Context, deadline time.Time) error {
 	}
 }
 
-// admit returns the epoch in which a dial may begin, and a context that ends with that epoch.
+// admit waits until a dial may begin. It returns the group's state, and a context that ends with the current epoch.
 //
-// Its wait counts from the reset, not from the call: database/sql dials for queued callers one after the other, so
-// their waits would add up. Callers get a full wait of their own from Wait.
+// The timeout counts from the group's reset, not from this call: database/sql dials for queued callers one after the
+// other, so their waits would add up. Group.Wait gives each caller a full timeout.
 func (g *Group) admit(ctx context.Context, probe bool) (State, context.Context, error) {
 	for {
 		g.mu.Lock()
@@ -189,8 +193,8 @@ func (g *Group) admit(ctx context.Context, probe bool) (State, context.Context, 
 	}
 }
 
-// bind records the server that a new connection has reached. It returns false if the connection's epoch has ended, or
-// ends now because its other connections reach a different server.
+// bind records the server that a new connection has reached. If the epoch's other connections use a different server,
+// bind ends the epoch. It returns false if the epoch has ended, for that or any other reason.
 func (g *Group) bind(epoch uint64, server Server) bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()

@@ -25,15 +25,17 @@ var (
 	errStandbyAbsent = errors.New("an earlier commit is still waiting for a synchronous standby")
 )
 
-// describeSession also keeps the server from closing an idle session, which would reset the group, and makes it drop a
-// session whose client has vanished. Versions before 14 lack idle_session_timeout; the caller rejects them later.
+// describeSession is the query that reads a new session's properties. It also stops the server from closing an idle
+// session, which would reset the group, and makes the server drop a session whose client has vanished. Versions before
+// 14 lack idle_session_timeout; the caller rejects them later.
 const describeSession = `SELECT pg_is_in_recovery(), current_setting('transaction_read_only') = 'on', pg_backend_pid(),
 	to_char(pg_postmaster_start_time() AT TIME ZONE 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS.US"Z"'),
 	CASE WHEN current_setting('idle_session_timeout', true) <> '0' THEN set_config('idle_session_timeout', '0', false) END,
 	set_config('tcp_keepalives_idle', '15', false), set_config('tcp_keepalives_interval', '5', false),
 	set_config('tcp_keepalives_count', '3', false)`
 
-// selectTimeline equals ledger.server_identity(), which does not exist before the first migration.
+// selectTimeline is the query behind ledger.server_identity(). It is repeated here because that function does not exist
+// before the first migration.
 const selectTimeline = `SELECT system_identifier || '/' || substr(pg_walfile_name(pg_current_wal_lsn()), 1, 8)
 	FROM pg_control_system()`
 
@@ -41,7 +43,7 @@ const selectTimeline = `SELECT system_identifier || '/' || substr(pg_walfile_nam
 // a standby. Servers on some operating systems reject it.
 const watchClient = `SELECT set_config('client_connection_check_interval', '1s', false)`
 
-// standbyPoll is how often the probe checks whether its abandoned commit is still waiting.
+// standbyPoll is how often the probe checks whether a commit that timed out is still waiting for a standby.
 const standbyPoll = 50 * time.Millisecond
 
 // connectHost connects to one host and checks that it is a primary.
@@ -70,7 +72,8 @@ func (c *connector) connectHost(ctx context.Context, host pq.Config, epoch uint6
 	return nil, err
 }
 
-// handshake returns the connection even with an error, if it has logged in.
+// handshake connects and authenticates. If authentication succeeded, it returns the connection even when it also
+// returns an error.
 func (c *connector) handshake(d *dialer, host pq.Config) (*conn, error) {
 	inner, err := pq.NewConnectorConfig(host)
 	if err != nil {
@@ -123,8 +126,8 @@ func (c *connector) describe(conn *conn) error {
 	return nil
 }
 
-// awaitAbandoned blocks while the probe's last abandoned commit waits for a standby. No other commit could succeed,
-// and each attempt would occupy another of the server's connections.
+// awaitAbandoned blocks while the probe's last timed-out commit is still waiting for a standby. No other commit could
+// succeed during that time, and each attempt would occupy another of the server's connections.
 func (c *connector) awaitAbandoned(ctx context.Context, conn *conn) error {
 	pid := c.abandoned.Load()
 	if pid == 0 {

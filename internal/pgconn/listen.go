@@ -14,8 +14,9 @@ const (
 	listenSilence    = 15 * time.Second // after this time without data the connection is tested
 )
 
-// Listen calls notify with the payload of each notification on a channel until ctx ends. It reconnects as needed, and
-// calls connected each time, because notifications in between are lost. It fails only if the server rejects LISTEN.
+// Listen calls notify with the payload of each notification on a Postgres channel until ctx ends. It reconnects as
+// needed. It calls the connected callback after each connect, because notifications are lost while it is disconnected.
+// Listen fails only if the server rejects LISTEN.
 func (g *Group) Listen(ctx context.Context, options Options, channel string, connected func(),
 	notify func(payload string)) error {
 	c := g.newConnector(options)
@@ -41,7 +42,8 @@ func (g *Group) Listen(ctx context.Context, options Options, channel string, con
 }
 
 // listen receives notifications until the connection fails. pq.Listener cannot use an existing connection, and a plain
-// one reads only during a statement. So listen repeats LISTEN, which is idempotent, whenever data has arrived.
+// connection reads only during a statement. So whenever data has arrived, listen repeats the LISTEN statement, which is
+// idempotent.
 func (c *conn) listen(ctx context.Context, channel string, connected func(), notify func(string)) error {
 	var payloads []string
 	pq.SetNotificationHandler(c.inner, func(n *pq.Notification) { payloads = append(payloads, n.Extra) })

@@ -21,7 +21,7 @@ type socket struct {
 	aborted atomic.Pointer[error] // the cause, if this process closed it
 	failure atomic.Pointer[error] // the first error of a read or write
 
-	// unbuffered makes Read return single bytes, so that no buffer above holds data that awaitData would miss.
+	// unbuffered makes Read return single bytes, so that TLS and lib/pq cannot buffer data that awaitData would then miss.
 	unbuffered bool
 	peeked     []byte // read by awaitData
 }
@@ -80,7 +80,7 @@ func (s *socket) awaitData(timeout time.Duration) {
 type dialer struct {
 	owner *connector
 	epoch uint64
-	// attempt bounds the dial and the handshake.
+	// The attempt context limits the duration of the dial and the handshake.
 	attempt context.Context
 
 	socket *socket

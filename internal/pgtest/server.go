@@ -31,7 +31,7 @@ import (
 // waitTimeout bounds every wait for a server to reach a state. It is generous, because test machines stall.
 const waitTimeout = 2 * time.Minute
 
-// Server is a primary or a standby. Of the embedded server, Stop is a clean shutdown that keeps the data, and Resume
+// Server is a Postgres primary or standby. It inherits Stop, a clean shutdown that keeps the data, and Resume, which
 // starts the server again after Stop or Crash. Methods that change the server's state must not be called concurrently.
 type Server struct {
 	*pgdev.Server
@@ -141,7 +141,7 @@ func AwaitCommit(ctx context.Context, addrs ...string) error {
 	return nil
 }
 
-// poll calls done until it returns true or an error.
+// poll calls the done function until it returns true or an error.
 func poll(ctx context.Context, what string, done func(context.Context) (bool, error)) error {
 	ctx, cancel := context.WithTimeout(ctx, waitTimeout)
 	defer cancel()

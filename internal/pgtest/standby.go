@@ -44,8 +44,8 @@ func (s *Server) copyForStandby(ctx context.Context, dir string) error {
 	return os.Rename(filepath.Join(dir, "data", "recovery.signal"), filepath.Join(dir, "data", "standby.signal"))
 }
 
-// Rebuild crashes s, replaces its data and settings with a copy of primary's, and starts it at the same address as a
-// standby of upstream, which is primary or one of its standbys.
+// Rebuild crashes s, replaces its data and settings with a copy of the primary's, and restarts it at the same address
+// as a standby. It then replicates from the upstream server, which is the primary or one of its standbys.
 func (s *Server) Rebuild(ctx context.Context, primary, upstream *Server) error {
 	if err := s.Crash(); err != nil {
 		return err

@@ -35,8 +35,8 @@ type Owners interface {
 type Availability interface {
 	// BestSegments returns the segments that appear able to serve ask, best first. The result must not be modified.
 	BestSegments(event stock.EventID, ask stock.Ask) []stock.SegmentNo
-	// Counts returns the committed counts by segment, with each area totalled under its primary segment. If stale is
-	// true, they are too old to prove that anything is sold out.
+	// Counts returns the committed counts by segment, with each area totalled under its primary segment. If the stale
+	// result is true, the counts are too old to prove that anything is sold out.
 	Counts(ev Event, allocations uint64) (counts map[stock.SegmentNo]stock.Counts, stale bool)
 	// SeatStates returns the state of each seat of a segment, by seat index.
 	SeatStates(ctx context.Context, event stock.EventID, segment stock.SegmentNo,
@@ -48,7 +48,8 @@ type Waitlist interface {
 	// Awaited returns the mask of the categories that visitors are waiting for. It is called for every visitor's hold
 	// and must be cheap.
 	Awaited(event stock.EventID) uint64
-	// Turn sends a message to the waitlist and returns its decision. known is false if the waitlist is unreachable.
+	// Turn sends a message to the waitlist and returns its decision. The known result is false if the waitlist is
+	// unreachable.
 	Turn(ctx context.Context, event stock.EventID, word returns.Message) (turn returns.Turn, known bool)
 	// TellTurn sends a message to the waitlist without waiting for a response.
 	TellTurn(event stock.EventID, word returns.Message)

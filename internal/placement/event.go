@@ -21,9 +21,10 @@ type Event struct {
 type Layout interface {
 	// NumSegments returns the number of segments. They are numbered from 1.
 	NumSegments() int
-	// Primary returns segment no or, if that is part of an area, the area's primary segment.
+	// Primary returns the segment with the given number or, if that segment is part of an area, the area's primary
+	// segment.
 	Primary(no stock.SegmentNo) (seg Segment, ok bool)
-	// InSections reports whether segment no belongs to one of the named sections.
+	// InSections reports whether the segment with the given number belongs to one of the named sections.
 	InSections(no stock.SegmentNo, sections []string) bool
 	// Seat returns the category of a seat and whether it is a wheelchair space.
 	Seat(id stock.SeatID) (category int16, wheelchair bool)

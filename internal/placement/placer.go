@@ -8,7 +8,8 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// Placer places holds. It is safe for concurrent use if the arguments of New are.
+// Placer creates holds by choosing segments and sending commands to their owners. It is safe for concurrent use if the
+// arguments passed to New are.
 type Placer struct {
 	backend Backend
 	now     func() time.Time
@@ -24,8 +25,8 @@ func New(backend Backend, now func() time.Time, intN func(n int) int) *Placer {
 // Result is the outcome of a hold request: a hold, or the reason for its rejection.
 type Result struct {
 	Answer stock.Answer
-	// Waiting is true if the request was rejected and the visitor is on the waitlist. Turn then has the visitor's
-	// position and retry interval.
+	// Waiting is true if the request was rejected and the visitor is on the waitlist. The Turn field then has the
+	// visitor's position and retry interval.
 	Waiting bool
 	Turn    returns.Turn
 	// Yielded is true if the request was rejected only because visitors ahead on the waitlist have priority.
@@ -47,7 +48,7 @@ type attempt struct {
 	onWaitlist bool // the waitlist has an entry for the caller and must be notified of the outcome
 }
 
-// Place creates the hold that req describes. A rejection is a Result; errors come only from the Backend.
+// Place creates the hold that req describes. A rejection is returned as a Result; errors come only from the Backend.
 //
 // A retry may see different availability than the original request and must still return the original hold, so Place
 // looks up the idempotency key before it returns a rejection.

@@ -33,8 +33,8 @@ func (r Record) Rejection() stock.Code {
 	return stock.CodeOK
 }
 
-// Replay returns the result of an earlier request with the caller's idempotency key; found is false if there was none.
-// It never creates a hold, so it can serve retries when new holds are no longer accepted.
+// Replay returns the result of an earlier request with the caller's idempotency key, and reports whether there was such
+// a request. It never creates a hold, so it can serve retries when new holds are no longer accepted.
 func (p *Placer) Replay(ctx context.Context, ev Event, caller Caller) (result Result, found bool, err error) {
 	at := attempt{Placer: p, event: ev, caller: caller}
 	return at.replay(ctx)

@@ -11,8 +11,8 @@ import (
 // Request describes the seats or units to hold.
 type Request struct {
 	Ask stock.Ask
-	// Segments are the segments that may serve Ask, such as that of the named seats or the area. If Segments and Parts
-	// are nil, the request is for the best available seats of the whole event.
+	// Segments lists the segments that may serve the request, such as the segment of the named seats or of the area. If
+	// the Segments and Parts fields are both nil, the request is for the best available seats of the whole event.
 	Segments []stock.SegmentNo
 	// Parts replaces Ask and Segments in a request for a multi-segment hold. It is sorted by segment.
 	Parts []Part
@@ -32,8 +32,9 @@ func (r *Request) Tickets() int {
 	return n
 }
 
-// SetParts makes r a request for parts, which it sorts and retains. A single part becomes a single-segment request.
-// Ask.Nearest carries over, in a multi-segment request only to the parts that name seats.
+// SetParts makes r a request for the given parts, and sorts and retains the slice. A single part becomes a
+// single-segment request. The Ask.Nearest option is kept; in a multi-segment request it applies only to the parts that
+// name specific seats.
 func (r *Request) SetParts(parts []Part) {
 	nearest := r.Ask.Nearest
 	if len(parts) == 1 {

@@ -99,9 +99,9 @@ func (at *attempt) candidates(req *Request) []stock.SegmentNo {
 	return list
 }
 
-// shortlist returns up to maxTries eligible segments from ranked, which it does not modify. Under load the ranking lags
-// and its best segments may all be full, so if more than maxTries are eligible, the second half of the result is a
-// random sample of the remaining ones.
+// shortlist returns up to maxTries eligible segments from the ranking, which it does not modify. If more than maxTries
+// segments are eligible, the second half of the result is a random sample of the lower-ranked ones. The reason is that
+// under load the ranking lags, and its best segments may all be full.
 func shortlist(ranked []stock.SegmentNo, intN func(int) int, eligible func(stock.SegmentNo) bool) []stock.SegmentNo {
 	list := make([]stock.SegmentNo, 0, maxTries+1)
 	for ; len(ranked) > 0 && len(list) <= maxTries; ranked = ranked[1:] {
@@ -124,7 +124,8 @@ func shortlist(ranked []stock.SegmentNo, intN func(int) int, eligible func(stock
 }
 
 // mergeRejections returns the more useful of two rejections. It prefers one that the buyer can avoid by changing the
-// request, then the longer run of adjacent seats, then the shorter wait. MayReturn is set if either has it.
+// request, then the one with more adjacent free seats, then the one with the shorter wait. The result's MayReturn field
+// is set if it is set in either rejection.
 func mergeRejections(a, b stock.Answer) stock.Answer {
 	a.MayReturn = a.MayReturn || b.MayReturn
 	b.MayReturn = a.MayReturn

@@ -106,8 +106,8 @@ func (at *attempt) reportHold(hold uuid.UUID) {
 	}
 }
 
-// shouldWait reports whether a request that was rejected with a belongs on the waitlist: either nothing is free, or
-// the free seats do not suit the party and suitable ones may be returned.
+// shouldWait reports whether a request that received the given rejection belongs on the waitlist. It does if nothing is
+// free, or if the free seats do not suit the party and suitable ones may be returned.
 func (at *attempt) shouldWait(ctx context.Context, req *Request, a stock.Answer) bool {
 	if a.Code == stock.CodeAllHeld || a.Code == stock.CodeSoldOut {
 		return true

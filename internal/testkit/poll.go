@@ -21,7 +21,8 @@ type Poller struct {
 	Details  func() string // optional: returns diagnostics for the failure message
 }
 
-// Until polls ok until it returns true, and fails the test on timeout. The failure message names the condition by what.
+// Until polls the ok function until it returns true, and fails the test on timeout. The what parameter describes the
+// condition in the failure message.
 func (p Poller) Until(t T, what string, ok func() bool) {
 	t.Helper()
 	timeout := cmp.Or(p.Timeout, Timeout)

@@ -13,8 +13,8 @@ func NeedPostgres(t testing.TB) {
 	SkipIfShort(t, "needs Postgres")
 }
 
-// Database returns a new database on a server, without fsync, that the tests of the package share. It is a clone of the
-// template named key, which prepare fills on first use.
+// Database returns a new database on a server without fsync, which the tests of the package share. The database is
+// cloned from a template identified by key. The prepare function fills that template on first use.
 func Database(t testing.TB, key string, prepare func(ctx context.Context, dsn string) error) *pgdev.Database {
 	t.Helper()
 	NeedPostgres(t)

@@ -19,20 +19,21 @@ type Witness struct {
 	Run  uuid.UUID // zero if unknown, which matches any process of the node
 }
 
-// Barrier tracks which witnesses have reported their marks since a node's connections were reset.
+// Barrier tracks which witnesses have reported their commit marks (see [Marks]) since a node's database connections
+// were reset.
 type Barrier struct {
 	waiting []Witness
 	ended   []Witness // runs whose node has restarted, so that they cannot respond
 }
 
-// NewBarrier returns a barrier that waits for witnesses on behalf of self.
+// NewBarrier returns a barrier with which the process self waits for the given witnesses.
 func NewBarrier(self Witness, witnesses []Witness) *Barrier {
 	b := &Barrier{waiting: slices.Clone(witnesses)}
 	b.Responded(self.Node, self.Run)
 	return b
 }
 
-// Responded records that a run of a node has reported its marks.
+// Responded records that the given process (run) of a node has reported its commit marks.
 func (b *Barrier) Responded(node string, run uuid.UUID) {
 	b.waiting = slices.DeleteFunc(b.waiting, func(w Witness) bool {
 		if w.Node == node && w.Run != uuid.Nil && w.Run != run {
@@ -45,7 +46,8 @@ func (b *Barrier) Responded(node string, run uuid.UUID) {
 // Waiting returns one witness for each node that has not responded yet.
 func (b *Barrier) Waiting() []Witness { return onePerNode(b.waiting) }
 
-// Silent returns the comma-separated names of the nodes that have not responded, or whose witnessing run has ended.
+// Silent returns the comma-separated names of the nodes that have not responded, or that have restarted and so lost the
+// process that was a witness.
 func (b *Barrier) Silent() string {
 	var names []string
 	for _, w := range onePerNode(slices.Concat(b.waiting, b.ended)) {
@@ -54,8 +56,8 @@ func (b *Barrier) Silent() string {
 	return strings.Join(names, ", ")
 }
 
-// HaltReason returns why the silence of witnesses halts sales, or "" if it does not. Only a failover to an
-// asynchronous standby is likely to have lost commits that no other node has seen.
+// HaltReason returns the reason to halt sales because witnesses have not responded, or "" if sales can continue. Only a
+// failover to an asynchronous standby is likely to have lost commits that no other node has seen.
 func (b *Barrier) HaltReason(timelineChanged, asynchronous bool) string {
 	if silent := b.Silent(); silent != "" && timelineChanged && asynchronous {
 		return "the ledger failed over to an asynchronous standby, and the last commits of node " + silent +

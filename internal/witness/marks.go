@@ -1,10 +1,10 @@
 // Package witness detects that the ledger has lost acknowledged commits, as it can after a failover to a lagging
 // standby, after a restore, or when there are two primaries.
 //
-// A surviving ledger is a prefix of the write-ahead log, so a few marks per process represent everything it has
-// committed: its last flush on each lane, and its last session renewal. A node checks its own marks and those of its
-// peers before each renewal, and halts sales if one is missing. After a reconnect it writes nothing else until it has
-// collected the marks of all witnesses (see Barrier).
+// What survives such a loss is a prefix of the write-ahead log, so a process's latest commits represent all its earlier
+// ones. These commit marks are its last flush on each lane (flush connection) and its last session renewal. Before each
+// renewal, a node checks that the ledger has its own marks and those of its peers, and halts sales if one is missing.
+// After a reconnect, the node writes nothing else until it has collected the marks of all witnesses (see Barrier).
 //
 // The package performs no I/O, so that the node and the simulator run the same code.
 package witness
@@ -16,7 +16,8 @@ import (
 	"github.com/google/uuid"
 )
 
-// Flush identifies a committed batch of one partition. Batch IDs can repeat after a loss, so it includes the digest.
+// Flush identifies a committed batch of one partition. It includes the batch's digest, because batch IDs can repeat
+// after the ledger has lost commits.
 type Flush struct {
 	Part   int32     `json:"part"`
 	Seq    int64     `json:"seq"`
@@ -43,7 +44,8 @@ type Marks struct {
 	Halted     bool          `json:"halted"`  // the run has seen the halt in this generation
 }
 
-// Ledger is the part of the ledger's state that a set of marks refers to. Read it after taking the marks.
+// Ledger is the part of the ledger's state that a set of commit marks refers to. Collect the marks first, and read the
+// ledger afterwards.
 type Ledger struct {
 	ID         uuid.UUID
 	Generation int64
@@ -52,8 +54,9 @@ type Ledger struct {
 	Sessions   []Session // the marked session rows
 }
 
-// Missing describes the first mark that the ledger lacks, or returns "" if it has them all. It ignores marks of another
-// ledger, and marks of an earlier generation, whose loss the operator has accepted.
+// Missing returns a description of the first commit mark that the ledger lacks, or "" if it has them all. It ignores
+// marks of another ledger, and marks from before a recovery (an earlier generation), whose loss the operator has
+// accepted.
 func (l *Ledger) Missing(marks []Marks) string {
 	for i := range marks {
 		m := &marks[i]
@@ -89,7 +92,7 @@ func (l *Ledger) missingCommit(m *Marks) string {
 	return ""
 }
 
-// precedes reports whether row is the same session as s, with at least its renewals.
+// precedes reports whether row is the same session as s and has been renewed at least as often.
 func (s Session) precedes(row Session) bool {
 	return row.ID == s.ID && row.Run == s.Run && row.Renewals >= s.Renewals
 }

@@ -7,26 +7,26 @@ import (
 	"github.com/google/uuid"
 )
 
-// Tracker holds the marks of one run, and the marks of other runs that it has not verified yet. It is not safe for
-// concurrent use.
+// Tracker holds the commit marks of one node process (a run), and the marks of other processes that it has not verified
+// yet. It is not safe for concurrent use.
 type Tracker struct {
 	own        Marks
 	unverified []Marks // at most one per run
 }
 
-// NewTracker returns a tracker for a run of a node.
+// NewTracker returns a tracker for the node process with the given run ID.
 func NewTracker(node string, run uuid.UUID) *Tracker {
 	return &Tracker{own: Marks{Node: node, Run: run, Flushes: map[int]Flush{}}}
 }
 
-// Own returns a copy of this run's marks.
+// Own returns a copy of this process's commit marks.
 func (t *Tracker) Own() Marks {
 	own := t.own
 	own.Flushes = maps.Clone(own.Flushes)
 	return own
 }
 
-// All returns this run's marks, followed by the unverified marks of other runs.
+// All returns this process's commit marks, followed by the unverified marks of other processes.
 func (t *Tracker) All() []Marks { return append([]Marks{t.Own()}, t.unverified...) }
 
 // RecordFlush records an acknowledged flush. Call it before any client learns the flush's result.
@@ -35,7 +35,7 @@ func (t *Tracker) RecordFlush(lane int, f Flush) {
 	t.own.Version++
 }
 
-// Receive adds marks from peers or from the state file. The newest version of each run's marks wins.
+// Receive adds commit marks from peers or from the state file. It keeps the newest version of each process's marks.
 func (t *Tracker) Receive(marks ...Marks) {
 	for _, m := range marks {
 		switch i := slices.IndexFunc(t.unverified, func(u Marks) bool { return u.Run == m.Run }); {
@@ -48,9 +48,12 @@ func (t *Tracker) Receive(marks ...Marks) {
 	}
 }
 
-// RecordCheck records a completed check: the caller compared checked, a result of All, with ledger, halted the ledger
-// if a mark was missing, and then committed a write to its session row on the same server. That commit follows all
-// checked commits in the log, so its mark replaces theirs. This is how the marks of a dead peer are kept.
+// RecordCheck records a completed check for lost commits. The caller must have compared the checked marks (a result of
+// All) with the ledger, halted sales if one was missing, and then committed a write to its session row on the same
+// server.
+//
+// That write follows all checked commits in the write-ahead log, so its mark replaces their marks. This keeps the
+// commits of a dead peer covered.
 func (t *Tracker) RecordCheck(checked []Marks, ledger *Ledger, session Session) {
 	if t.own.Ledger != ledger.ID || t.own.Generation != ledger.Generation {
 		t.own.Ledger, t.own.Generation = ledger.ID, ledger.Generation

@@ -32,13 +32,14 @@ type response[R any] struct {
 	err    error
 }
 
-// New returns a Batcher that calls run with at most limit requests at a time. run must return one result per request,
-// in order, or an error for the whole batch.
+// New returns a Batcher that calls the run function with at most limit requests at a time. The function must return one
+// result per request, in order, or an error for the whole batch.
 func New[A, R any](limit int, run func(ctx context.Context, batch []A) ([]R, error)) *Batcher[A, R] {
 	return &Batcher[A, R]{run: run, limit: limit}
 }
 
-// timeout bounds one call of run. The call ignores the callers' contexts, because several callers share it.
+// timeout limits the duration of one batch call. The call ignores the callers' contexts, because several callers share
+// it.
 const timeout = 10 * time.Second
 
 // Do submits a request and waits for its result. If ctx is done first, Do returns, but the request still runs.

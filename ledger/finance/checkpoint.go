@@ -12,8 +12,8 @@ import (
 	"golang.org/x/mod/sumdb/tlog"
 )
 
-// Checkpoint is the signed statement about a closed day, in the format of C2SP's tlog-checkpoint: origin, size and
-// root of the tree over all transfers of closed days, then our own lines.
+// Checkpoint is the signed statement about a closed business day, in the C2SP tlog-checkpoint format. It contains the
+// origin, size and root of the Merkle tree over all transfers of closed days, followed by extension lines.
 type Checkpoint struct {
 	Origin   string // the name of the closer's key
 	Size     int64
@@ -21,8 +21,8 @@ type Checkpoint struct {
 	Day      string // as 2006-01-02
 	PrevSize int64  // of the previous checkpoint
 	PrevRoot tlog.Hash
-	// Stock is the SHA-256 of the heads of the stock journals (day_closing_parts): partition, sequence number and head,
-	// big endian, in partition order.
+	// Stock is the SHA-256 hash over the heads of all partitions' stock journals (day_closing_parts). Each partition
+	// contributes its number, sequence number and head hash, big endian, in partition order.
 	Stock    tlog.Hash
 	Breaks   int    // discrepancies that reconciliation found
 	Accepted string // the reason for signing despite discrepancies
@@ -45,10 +45,10 @@ func (c *Checkpoint) sign(key note.Signer) (string, error) {
 	return string(signed), err
 }
 
-// ErrCheckpoint means that a note is malformed, or is not signed by the given key.
+// ErrCheckpoint means that a signed checkpoint is malformed, or is not signed by the given key.
 var ErrCheckpoint = errors.New("not a checkpoint of this key")
 
-// OpenCheckpoint verifies the signature of a note and parses it.
+// OpenCheckpoint verifies the signature of a signed checkpoint and parses it.
 func OpenCheckpoint(signed string, key note.Verifier) (*Checkpoint, error) {
 	n, err := note.Open([]byte(signed), note.VerifierList(key))
 	if err != nil {

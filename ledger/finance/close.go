@@ -21,7 +21,8 @@ import (
 
 // Errors of Close.
 var (
-	// ErrDay means that the named day cannot be closed, or that none was named and the open day has not ended.
+	// ErrDay means that the requested business day cannot be closed, or that no day was specified and the open day has not
+	// ended.
 	ErrDay = errors.New("this business day cannot be closed")
 	// ErrBreaks means that the day is closed to postings but not signed, because reconciliation found discrepancies.
 	ErrBreaks = errors.New("there are breaks")
@@ -37,7 +38,7 @@ type CloseOptions struct {
 	Now    time.Time
 }
 
-// Closed is a signed day.
+// Closed describes a business day that was closed and signed.
 type Closed struct {
 	Day        string
 	Transfers  int64
@@ -131,8 +132,8 @@ func (o CloseOptions) target(days []db.BusinessDaysRow, today time.Time, zone *t
 	return o.Day, nil
 }
 
-// closeAttempts limits the attempts to lock the postings. The lock waits for transactions in flight, and blocks new
-// ones meanwhile.
+// closeAttempts limits the attempts to lock the postings. While the lock waits for transactions in flight, it blocks
+// new ones.
 const closeAttempts = 20
 
 func (d *Service) closeDay(ctx context.Context, of, now time.Time) error {
@@ -158,8 +159,8 @@ func (d *Service) closeDay(ctx context.Context, of, now time.Time) error {
 	}
 }
 
-// sign stores the balances, the tree and the checkpoint of a closed day in one transaction. The day no longer changes,
-// so sign blocks no writer.
+// sign stores the balances, the Merkle tree and the signed checkpoint of a closed day in one transaction. A closed day
+// no longer changes, so signing blocks no writer.
 func (d *Service) sign(ctx context.Context, of time.Time, report *reconcile.Report, o CloseOptions) (*Closed, error) {
 	done := &Closed{Day: of.Format(day), Report: report}
 	err := d.inTx(ctx, nil, func(tx *sql.Tx) error {

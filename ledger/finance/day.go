@@ -10,7 +10,7 @@ import (
 	"ticketrush/ledger/db"
 )
 
-// DayEnd sets the time at which business days end, starting with the day From.
+// DayEnd is a setting for the time at which business days end. It applies from the day in the From field onwards.
 type DayEnd struct {
 	From  time.Time `json:"from"`      // midnight UTC of its first day; zero: the open day
 	Zone  string    `json:"time_zone"` // IANA
@@ -25,8 +25,8 @@ type OpenDay struct {
 	Ends time.Time `json:"ends"` // in the time zone of the business
 }
 
-// DayEnds returns the settings in order of their first day, and the open day. Without a setting days end at midnight
-// UTC.
+// DayEnds returns the end-of-day settings, sorted by the day on which they take effect, and the open business day.
+// Without a setting, days end at midnight UTC.
 func (d *Service) DayEnds(ctx context.Context) ([]DayEnd, OpenDay, error) {
 	rows, err := d.ledger.BusinessDayEnds(ctx)
 	if err != nil {
@@ -59,8 +59,9 @@ func (d *Service) openDay(ctx context.Context, tx db.DBTX) (open, ends time.Time
 	return open, ends, errors.Join(err, errors.New("the ledger has no open business day"))
 }
 
-// SetDayEnd changes the end of business days, starting with a day that is not closed. The previous day keeps its end,
-// so the first new day is longer or shorter and the days stay contiguous. Invalid settings return ErrDay.
+// SetDayEnd changes the time at which business days end, starting with a day that is not closed. The previous day keeps
+// its end time, so the first affected day is longer or shorter and the days stay contiguous. It returns ErrDay for an
+// invalid setting.
 func (d *Service) SetDayEnd(ctx context.Context, e DayEnd) error {
 	at, err := time.Parse("15:04", e.At)
 	if err != nil && e.At != "24:00" {
@@ -90,7 +91,7 @@ func (d *Service) SetDayEnd(ctx context.Context, e DayEnd) error {
 	})
 }
 
-// Zone returns the time zone of the business at a moment; UTC if none is set.
+// Zone returns the business's time zone as of the given time, or UTC if none is set.
 func (d *Service) Zone(ctx context.Context, at time.Time) (*time.Location, error) {
 	return d.zone(ctx, d.pool, at)
 }

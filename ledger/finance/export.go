@@ -57,7 +57,7 @@ var (
 	ErrShared = errors.New("these rows cannot be divided by organiser")
 )
 
-// ExportKinds returns the kinds of rows, sorted.
+// ExportKinds returns the valid values of ExportOptions.Kind, sorted.
 func ExportKinds() []string {
 	var names []string
 	for n := range exportKinds {
@@ -227,7 +227,7 @@ func (p *plan) stream(ctx context.Context, tx *sql.Tx, each func(cells [][]byte)
 }
 
 // ExportFile writes an export and its manifest to dir. The file is renamed into place when it is complete. An existing
-// file is overwritten only if replace is true.
+// file is overwritten only if the replace parameter is true.
 func (d *Service) ExportFile(ctx context.Context, o ExportOptions, dir string, replace bool) (*Manifest, error) {
 	m := &Manifest{Kind: o.Kind, Format: o.Format, Locale: o.Locale, Event: o.Event,
 		At: o.Now.UTC().Truncate(time.Second), File: o.file()}

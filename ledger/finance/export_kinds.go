@@ -14,8 +14,8 @@ const (
 	asDay                        // a string; a date in spreadsheets
 	asNamed                      // an account number or event slug; spreadsheets add a column with its name
 	asNumber                     // an unchanged number
-	// asMinor is an amount in minor units of the row's currency. A column in major units follows, without the suffix
-	// _minor.
+	// asMinor is an amount in minor units of the row's currency. It is followed by a column with the same amount in major
+	// units, whose name lacks the suffix _minor.
 	asMinor
 	asTime // RFC 3339 in UTC; in sheets the time zone of the business
 )
@@ -35,7 +35,7 @@ type exportKind struct {
 	currencyAt int // index of the currency
 }
 
-// exportKinds has all kinds, with the columns of their queries in order.
+// exportKinds describes every kind of export. Columns are listed in the order in which the query returns them.
 var exportKinds = map[string]exportKind{
 	"transfers": {query: db.ExportTransfers, event: true, columns: []column{
 		{"id", asNumber}, {"day", asDay}, {"source", asText}, {"leg", asNumber}, {"debit", asNamed}, {"credit", asNamed},
@@ -67,7 +67,7 @@ var exportKinds = map[string]exportKind{
 	}},
 }
 
-// currencyColumn returns the index of the kind's currency.
+// currencyColumn returns the index of the currency column.
 func (k exportKind) currencyColumn() int {
 	return slices.IndexFunc(k.columns, func(c column) bool { return c.name == "currency" })
 }

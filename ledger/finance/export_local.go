@@ -37,7 +37,7 @@ var locales = func() map[string]locale {
 	return m
 }()
 
-// findLocale returns a locale by its name, as de-DE, de_DE.UTF-8 or de.
+// findLocale returns the locale with a name such as de-DE, de_DE.UTF-8 or de.
 func findLocale(name string) (locale, error) {
 	tag, _, _ := strings.Cut(strings.ToLower(strings.ReplaceAll(name, "_", "-")), ".")
 	if l, ok := locales[tag]; ok {
@@ -73,7 +73,7 @@ func localRows(s *sheet, l locale) (head []byte, row rowWriter) {
 	}
 }
 
-// head returns the first line. It has a byte order mark, because Excel needs it to read UTF-8.
+// head returns the CSV header line. It starts with a byte order mark, which Excel needs to read UTF-8.
 func (l locale) head(titles []string) []byte {
 	head := []byte("\ufeff")
 	for i, title := range titles {
@@ -106,7 +106,7 @@ func (l locale) appendRow(b []byte, cells []any) []byte {
 	return append(b, '\r', '\n')
 }
 
-// appendText appends a text so that a spreadsheet reads it as text.
+// appendText appends a string, escaped so that a spreadsheet does not read it as a formula, number or date.
 func appendText(b []byte, text string) []byte {
 	return appendQuoted(b, []byte(text), notText.MatchString(text) && !wholeNumber.MatchString(text))
 }

@@ -33,15 +33,17 @@ func appendCSV(b []byte, k *exportKind, cells [][]byte) []byte {
 	return append(b, '\r', '\n')
 }
 
-// appendCell appends a text. Texts that a spreadsheet would read as a formula get an apostrophe as prefix.
+// appendCell appends a string as a CSV field. To prevent formula injection, it prefixes an apostrophe if a spreadsheet
+// would read the string as a formula.
 func appendCell(b, cell []byte) []byte {
 	return appendQuoted(b, cell, len(cell) > 0 && strings.IndexByte("=+-@\t\r", cell[0]) >= 0)
 }
 
-// needQuotes has all usual separators, because a spreadsheet may split at another one than the file uses.
+// needQuotes lists the characters that make a CSV field need quotes. It includes all common separators, because a
+// spreadsheet may split on a different separator than the file uses.
 const needQuotes = ",;\t|\"\r\n"
 
-// appendQuoted appends a text, quoted if necessary, and optionally with an apostrophe as prefix.
+// appendQuoted appends a string as a CSV field, quoted if necessary and optionally prefixed with an apostrophe.
 func appendQuoted(b, cell []byte, apostrophe bool) []byte {
 	quoted := bytes.ContainsAny(cell, needQuotes)
 	if quoted {
@@ -56,7 +58,7 @@ func appendQuoted(b, cell []byte, apostrophe bool) []byte {
 	return b
 }
 
-// appendAmount converts minor units to major ones.
+// appendAmount appends an amount, converted from minor to major units.
 func appendAmount(b, minor, currency []byte) []byte {
 	n, err := strconv.ParseInt(string(minor), 10, 64)
 	if err != nil {
@@ -105,7 +107,7 @@ func appendJSON(b []byte, k *exportKind, cells [][]byte) []byte {
 	return append(b, '}', '\n')
 }
 
-// csvHeader returns the first line.
+// csvHeader returns the header line of a CSV export.
 func csvHeader(k *exportKind) []byte {
 	var names []string
 	for _, c := range k.columns {

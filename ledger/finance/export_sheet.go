@@ -108,7 +108,8 @@ func wallClock(at time.Time) localTime {
 	return localTime(time.Date(at.Year(), at.Month(), at.Day(), at.Hour(), at.Minute(), at.Second(), 0, time.UTC))
 }
 
-// majorUnits converts an amount. For an unknown currency it returns a text with the minor units.
+// majorUnits converts an amount from minor to major units. For an unknown currency it returns a string with the amount
+// in minor units.
 func majorUnits(minor, currency string) any {
 	n, err := strconv.ParseInt(minor, 10, 64)
 	if err != nil {

@@ -17,14 +17,14 @@ const sheetRows = excelize.TotalRows
 // numberDigits is the precision of spreadsheet numbers. Longer numbers are written as strings.
 const numberDigits = 15
 
-// Built-in formats of spreadsheets. Those of dates follow the reader's settings.
+// Built-in number formats of spreadsheets. The date formats follow the user's regional settings.
 const (
 	formatWhole, formatCents, formatDate, formatMoment = 3, 4, 14, 22
 	formatMills                                        = "#,##0.000"
 )
 
-// workbook writes rows to an xlsx file. Excelize keeps them in a temporary file until the end, so memory does not grow
-// with them.
+// workbook writes rows to an xlsx file. Excelize buffers the rows in a temporary file, so memory use does not grow with
+// their number.
 type workbook struct {
 	sheet   *sheet
 	titles  []string
@@ -121,7 +121,7 @@ func (b *workbook) next(first []any) error {
 
 func (b *workbook) row(from [][]byte) error { return b.add(b.sheet.cells(b.cells[:0], from)) }
 
-// add writes a row, and overwrites its cells.
+// add writes a row. It modifies the cells slice.
 func (b *workbook) add(cells []any) error {
 	b.cells = cells
 	if b.stream == nil || b.at == b.maxRows {
@@ -146,7 +146,8 @@ func (b *workbook) add(cells []any) error {
 	return b.stream.SetRow("A"+strconv.Itoa(b.at), b.cells)
 }
 
-// exactNumber returns a number if a spreadsheet keeps all its digits, else the text.
+// exactNumber converts text to a number if a spreadsheet can keep all its digits, and otherwise returns the text
+// unchanged.
 func exactNumber(text string) any {
 	n, err := strconv.ParseFloat(text, 64)
 	if digits := strings.TrimLeft(strings.Replace(text, ".", "", 1), "-0"); err != nil || len(digits) > numberDigits {

@@ -24,7 +24,7 @@ type searchKey struct {
 	no     int64  // of an invoice; 0: no invoice
 }
 
-// hexMin is the shortest part of an id to search for. The shop shows the last 12 digits.
+// hexMin is the minimum number of hex digits in a search for part of an ID. The shop shows the last 12 digits.
 const hexMin = 6
 
 var (
@@ -33,9 +33,9 @@ var (
 	invoiceText = regexp.MustCompile(`^(?:([a-z0-9-]*[a-z0-9])[ -]+)?([0-9]{1,18})$`)
 )
 
-// parseSearchKey parses an order's number as the shop shows it, ord_…, the id of a ticket, payment or refund with or
-// without its prefix, a payment's reference at its provider, or an invoice's number. It ignores case, spaces and a
-// word before the number that says what it is.
+// parseSearchKey parses a search string. It accepts an order number as the shop shows it; an order ID (ord_…); the ID
+// of a ticket, payment or refund, with or without its prefix; a provider's payment reference; or an invoice number. It
+// ignores case, spaces and a leading label word.
 func parseSearchKey(typed string) searchKey {
 	typed = strings.Map(func(r rune) rune {
 		switch {
@@ -73,11 +73,11 @@ func (d *Service) find(ctx context.Context, tx *sql.Tx, typed string) (*Table, e
 	return found, nil
 }
 
-// ErrManyOrders means that a number belongs to several orders.
+// ErrManyOrders means that an identifier matches several orders.
 var ErrManyOrders = errors.New("several orders have this number")
 
-// Order returns the order of a number; it accepts the same numbers as Detail. It returns ErrNoDetail if there is none,
-// and an ErrManyOrders that lists them if there are several.
+// Order returns the ID of the order that matches an identifier. It accepts the same identifiers as Detail. It returns
+// ErrNoDetail if no order matches. If several match, it returns an ErrManyOrders that lists them.
 func (d *Service) Order(ctx context.Context, typed string) (uuid.UUID, error) {
 	if !utf8.ValidString(typed) || strings.ContainsRune(typed, 0) {
 		return uuid.Nil, fmt.Errorf("%q: %w", typed, ErrNoDetail)

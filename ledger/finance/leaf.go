@@ -11,7 +11,7 @@ import (
 	"ticketrush/ledger/money"
 )
 
-// Transfer is a posting: an amount from a debit to a credit account.
+// Transfer is a double-entry posting: an amount that is debited to one account and credited to another.
 type Transfer struct {
 	ID          int64     `json:"id"`
 	Source      string    `json:"source"` // the cause
@@ -31,12 +31,12 @@ type Transfer struct {
 // leafDomain prefixes each leaf, for domain separation from other signed data and later versions.
 const leafDomain = "ticketrush/transfer/v1\x00"
 
-// day is the layout of business days.
+// day is the time layout for the date of a business day.
 const day = time.DateOnly
 
-// Leaf returns the signed form of a transfer: its fields in a fixed order and with fixed widths, big endian, and texts
-// as their SHA-256. The schema's function transfer_leaf returns the same. It returns an error if the fields are
-// invalid or contradict each other.
+// Leaf returns the encoding of a transfer as a leaf of the signed Merkle tree. Fields have a fixed order and fixed
+// widths, integers are big endian, and strings are replaced by their SHA-256 hash. The SQL function transfer_leaf
+// produces the same encoding. Leaf returns an error if the fields are invalid or contradict each other.
 func (t *Transfer) Leaf() ([]byte, error) {
 	d, err := time.Parse(day, t.Day)
 	if err != nil {

@@ -25,13 +25,15 @@ type Table struct {
 	Title   string     `json:"title"`
 	Columns []string   `json:"columns"`
 	Rows    [][]string `json:"rows"`
-	// Leads has each row's argument for Detail: "order ID", "payment PROVIDER REF" or "series NAME".
+	// Leads holds, for each row, the argument for Service.Detail that shows its record: "order ID", "payment PROVIDER REF"
+	// or "series NAME".
 	Leads   []string `json:"leads,omitempty"`
 	More    bool     `json:"more,omitempty"`    // some rows are not shown
 	Amounts []int    `json:"amounts,omitempty"` // indexes of the columns with amounts
 }
 
-// Sale has the amounts sold and refunded in an interval that begins at At. Refunded includes lost disputes.
+// Sale holds the amounts sold and refunded in one time interval. The At field is the start of the interval. The
+// refunded amount includes lost disputes.
 type Sale struct {
 	At       time.Time `json:"at"`
 	Currency string    `json:"currency"`
@@ -111,7 +113,8 @@ func (d *Service) Overview(ctx context.Context, now time.Time) (*Overview, error
 	return o, err
 }
 
-// sales returns the sales by intervals of width seconds. Days are business days.
+// sales returns the sales totals per interval. The width parameter is the interval in seconds; daily intervals follow
+// business days.
 func (d *Service) sales(ctx context.Context, tx *sql.Tx, width int64) ([]db.FinanceSalesRow, error) {
 	if width < 24*3600 {
 		return db.New(tx).FinanceSales(ctx, width, d.organiser)
@@ -124,7 +127,7 @@ func (d *Service) sales(ctx context.Context, tx *sql.Tx, width int64) ([]db.Fina
 	return rows, err
 }
 
-// saleWidth returns the interval in seconds that gives a chart at most some hundred points.
+// saleWidth returns the interval, in seconds, that limits the sales graph to a few hundred points.
 func saleWidth(span int64) int64 {
 	for _, w := range []int64{1, 10, 60, 600, 3600, 6 * 3600} {
 		if span/w <= 300 {
@@ -134,12 +137,12 @@ func saleWidth(span int64) int64 {
 	return 24 * 3600
 }
 
-// Detail returns the tables for one record. For an order or a payment, they are its history, seats, movements,
-// payments, invoices, webhook events, postings and settlement lines. For an invoice series, they are the documents
-// around its gaps and the latest ones.
+// Detail returns the tables that describe one record. For an order or a payment, they show its history, seats,
+// movements, payments, invoices, webhook events, postings and settlement lines. For an invoice series, they show the
+// latest documents and those around any gaps in the numbering.
 //
-// of is one of Table.Leads, or any identifier that buyers or providers see. If several records match, the result is one
-// table that lists them. If none does, Detail returns ErrNoDetail.
+// The record is identified by an entry of Table.Leads, or by any identifier that buyers or providers see. If several
+// records match, the result is one table that lists them. If none does, Detail returns ErrNoDetail.
 func (d *Service) Detail(ctx context.Context, of string) (tables []Table, err error) {
 	if !utf8.ValidString(of) || strings.ContainsRune(of, 0) {
 		return nil, ErrNoDetail
@@ -233,7 +236,8 @@ func empty(tables []Table) bool {
 // freeProvider is the provider of free orders. It has no webhooks or settlements.
 const freeProvider = "free"
 
-// paymentsOf returns provider and reference of the payments in an order's tables, or else the given one.
+// paymentsOf returns the provider and reference of each payment in an order's tables. If there are none, it returns the
+// given provider and reference.
 func paymentsOf(tables []Table, provider, ref string) (all [][2]string) {
 	for _, t := range tables {
 		if t.ID != "payments" {
@@ -285,7 +289,7 @@ func (d *Service) paymentTables(ctx context.Context, tx *sql.Tx, provider, ref s
 	return tables, nil
 }
 
-// onSnapshot runs f on one snapshot, with times in the time zone of the business.
+// onSnapshot runs f in a transaction on one database snapshot, with the session set to the business's time zone.
 func (d *Service) onSnapshot(ctx context.Context, f func(tx *sql.Tx) error) error {
 	return d.inTx(ctx, &sql.TxOptions{Isolation: sql.LevelRepeatableRead, ReadOnly: true}, func(tx *sql.Tx) error {
 		zone, err := d.zone(ctx, tx, time.Now())
@@ -300,11 +304,11 @@ func (d *Service) onSnapshot(ctx context.Context, f func(tx *sql.Tx) error) erro
 	})
 }
 
-// fraction matches the fraction of a time's seconds.
+// fraction matches the fractional seconds of a timestamp.
 var fraction = regexp.MustCompile(`\.[0-9]+`)
 
-// readTable runs a query whose columns are all text; NULL becomes "". It converts columns that end in _minor to major
-// units of the column currency.
+// readTable runs a query whose columns are all text; NULL becomes "". It converts columns whose names end in _minor to
+// major units, using the row's "currency" column.
 func readTable(ctx context.Context, tx *sql.Tx, id, title, query string, args ...any) (*Table, error) {
 	rows, err := tx.QueryContext(ctx, query, args...)
 	if err != nil {

@@ -25,7 +25,7 @@ type Proof struct {
 	Proof      []tlog.Hash `json:"proof"`           // as in RFC 6962
 }
 
-// ErrProof means that a proof is wrong.
+// ErrProof means that a Merkle proof is invalid.
 var ErrProof = errors.New("the proof does not hold")
 
 // ErrNoTransfer means that the ledger has no such transfer.
@@ -52,7 +52,7 @@ func (d *Service) transfer(ctx context.Context, tx db.DBTX, id int64) (*Transfer
 	}, nil
 }
 
-// Prove proves that the newest checkpoint covers a transfer.
+// Prove returns a Merkle inclusion proof that the newest checkpoint covers a transfer.
 func (d *Service) Prove(ctx context.Context, id int64) (*Proof, error) {
 	var p *Proof
 	err := d.inTx(ctx, &sql.TxOptions{Isolation: sql.LevelRepeatableRead, ReadOnly: true}, func(tx *sql.Tx) error {
@@ -87,7 +87,8 @@ func (d *Service) Prove(ctx context.Context, id int64) (*Proof, error) {
 	return p, err
 }
 
-// ProveConsistency proves that the checkpoint of a day continues that of an earlier one. Days are at midnight UTC.
+// ProveConsistency returns a Merkle consistency proof that the newer day's checkpoint extends the older day's. Each day
+// is given as midnight UTC.
 func (d *Service) ProveConsistency(ctx context.Context, older, newer time.Time) (*Proof, error) {
 	var p *Proof
 	err := d.inTx(ctx, &sql.TxOptions{Isolation: sql.LevelRepeatableRead, ReadOnly: true}, func(tx *sql.Tx) error {
@@ -118,7 +119,7 @@ func (d *Service) ProveConsistency(ctx context.Context, older, newer time.Time) 
 	return p, err
 }
 
-// ReadProof reads a proof as stockd prove prints it.
+// ReadProof parses a proof in the format that `stockd prove` prints.
 func ReadProof(text []byte) (*Proof, error) {
 	p := &Proof{}
 	if err := json.Unmarshal(text, p); err != nil {
@@ -131,8 +132,8 @@ func ReadProof(text []byte) (*Proof, error) {
 	return p, nil
 }
 
-// Verify checks a proof with only the closer's public key, and returns its checkpoint. Errors: ErrCheckpoint,
-// ErrProof.
+// Verify checks a proof offline, using only the public key of the checkpoint's signer, and returns the checkpoint.
+// Errors: ErrCheckpoint, ErrProof.
 func (p *Proof) Verify(key note.Verifier) (*Checkpoint, error) {
 	c, err := OpenCheckpoint(p.Checkpoint, key)
 	if err != nil {

@@ -12,8 +12,8 @@ import (
 	"golang.org/x/mod/sumdb/note"
 )
 
-// Published is a line of the file with the published checkpoints, in JSON. A copy of the file reveals later changes of
-// the ledger.
+// Published is one JSON line in the file of published checkpoints. A copy of that file makes later tampering with the
+// ledger detectable.
 type Published struct {
 	Day        string `json:"day"`
 	Size       int64  `json:"size"`
@@ -23,12 +23,13 @@ type Published struct {
 // ErrPublished means that the ledger differs from the published checkpoints.
 var ErrPublished = errors.New("the ledger is not what was published")
 
-// publishedMax limits the file. A line has some 500 bytes, so it is enough for centuries.
+// publishedMax is the size limit of the file of published checkpoints. At about 500 bytes per day, it suffices for
+// centuries.
 const publishedMax = 64 << 20
 
-// Publish appends the missing checkpoints to a file, in order of days, and returns their number. Keep the file where
-// the administrators of the database cannot write. ErrPublished means that a checkpoint in the file differs from the
-// ledger's: one of the two was changed.
+// Publish appends the checkpoints that a file lacks, in date order, and returns their number. Keep the file where the
+// database administrators cannot write to it. ErrPublished means that a checkpoint in the file differs from the
+// ledger's, so either the file or the ledger was altered.
 func (d *Service) Publish(ctx context.Context, path string) (int, error) {
 	closings, err := d.ledger.Closings(ctx)
 	if err != nil {

@@ -83,19 +83,20 @@ func (d *Service) RefundsElsewhere(ctx context.Context) ([]RefundElsewhere, erro
 	return list, err
 }
 
-// Assignment states the purpose of a refund that was made at the provider.
+// Assignment states the purpose of a refund that was made directly at the payment provider.
 type Assignment struct {
 	Refund string   // id as in RefundsElsewhere
 	Seats  []string // seats of its order; if empty, only Reason applies
 	Reason string
 	By     string
-	// Unpaid is a refund that the provider has not sent, and that this one pays in full or in part. It replaces Seats.
+	// Unpaid identifies a refund in the ledger that the provider has not sent, and that the assigned refund pays in full
+	// or in part. Set it instead of the Seats field.
 	Unpaid uuid.UUID
 }
 
-// AssignRefund records the purpose of a refund. With seats, whose price must equal the refund, it voids their tickets
-// and puts them back on sale. With only a reason, the tickets stay valid and the operator bears the cost. Validation
-// errors wrap ErrRefundAssign and list the choices.
+// AssignRefund records the purpose of a refund that was made directly at the provider. If the assignment names seats,
+// their price must equal the refund; their tickets are voided and the seats go back on sale. If it gives only a reason,
+// the tickets stay valid and the operator bears the cost. Validation errors wrap ErrRefundAssign and list the choices.
 func (d *Service) AssignRefund(ctx context.Context, a Assignment, now time.Time) (*RefundElsewhere, error) {
 	list, err := d.RefundsElsewhere(ctx)
 	if err != nil {

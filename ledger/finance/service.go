@@ -48,7 +48,8 @@ func New(l *ledger.DB) *Service {
 	}}
 }
 
-// Of returns a copy whose Overview, Detail and Export are restricted to one organiser's events; "" means all.
+// Of returns a copy of the service whose Overview, Detail and Export methods are restricted to one organiser's events.
+// An empty organiser means all events.
 func (d *Service) Of(organiser string) *Service {
 	of := *d
 	of.organiser = organiser

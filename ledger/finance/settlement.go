@@ -59,10 +59,12 @@ type SettlementSum struct {
 // lineBatchSize is the number of lines stored per database call.
 const lineBatchSize = 5000
 
-// ImportSettlement imports a settlement file and posts its lines, in one transaction. Importing a file again does
-// nothing, and lines of several files count once. Errors: those of ReadSettlement, ErrSettlementProvider, and
-// ErrSettlementConflict, which names both lines. It reads the file twice, so that memory does not grow with it, and
-// bad lines are found before it locks anything.
+// ImportSettlement imports a settlement file and posts its lines, in one transaction. It is idempotent, and a line that
+// occurs in several files is counted once. It reads the file twice, so that memory use stays constant and invalid lines
+// are found before anything is locked.
+//
+// Errors: those of ReadSettlement, ErrSettlementProvider, and ErrSettlementConflict, which names the two conflicting
+// lines.
 func (d *Service) ImportSettlement(ctx context.Context, f SettlementFile) (*Imported, error) {
 	done, err := d.importSettlement(ctx, &f)
 	if err != nil {
@@ -111,7 +113,8 @@ func (d *Service) importSettlement(ctx context.Context, f *SettlementFile) (*Imp
 	})
 }
 
-// providerOf returns the provider of a file without a named one. format is the provider of its format, or "".
+// providerOf infers the provider of a file for which none was specified. The format parameter is the provider that the
+// file's format belongs to, or "".
 func (d *Service) providerOf(ctx context.Context, format string, f *SettlementFile) (string, error) {
 	if format != "" {
 		return format, nil
@@ -178,9 +181,9 @@ func (d *Service) storeLines(ctx context.Context, tx *sql.Tx, file int64, f *Set
 	return others, errors.Join(failed, err)
 }
 
-// adjustOthers turns the lines of other systems that share the provider account into adjustments, because they are part
-// of our payouts. A payment that the ledger has is ours, regardless of the file. It returns the number of adjusted
-// lines.
+// adjustOthers converts to adjustments the lines that belong to other systems using the same provider account. They
+// cannot be skipped, because they are part of the payouts. A line whose payment is in the ledger is never converted,
+// whatever the file says. It returns the number of converted lines.
 func (d *Service) adjustOthers(ctx context.Context, tx *sql.Tx, provider string, p *db.SettlementAddParams,
 	lines []int) (others int, err error) {
 	if len(lines) == 0 {

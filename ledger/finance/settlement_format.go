@@ -11,12 +11,12 @@ type SettlementFormat struct {
 	Name     string
 	Provider string // the provider that writes this format
 	Title    string // its usual name, for example "an itemised report of Stripe's"
-	// Columns maps our field names to the file's headings, as "field=heading", with a trailing ? if the column is
+	// Columns maps internal field names to the file's headings, as "field=heading", with a trailing ? if the column is
 	// optional. The fields are txn, category, ref, source, payout, gross, fee, net, currency, sold, sold_currency, at,
 	// local (a time without a zone) and cluster.
 	Columns []string
-	// Categories maps the provider's categories to ours: charge, refund, dispute, fee, payout, adjustment. All others
-	// are adjustments, with a warning unless Adjustments has them.
+	// Categories maps the provider's categories to the ledger's: charge, refund, dispute, fee, payout, adjustment. Any
+	// other category is treated as an adjustment, with a warning unless the Adjustments field lists it.
 	Categories  map[string]string
 	Adjustments []string
 	// Unsigned means that a payout's amounts have no sign: money that left the balance is positive.
@@ -34,7 +34,7 @@ var ownFormat = SettlementFormat{
 		"payout": "payout", "adjustment": "adjustment"},
 }
 
-// layout returns the format's layout, and its headings by our names of the columns.
+// layout returns the format's table layout, and a map from internal field names to the file's headings.
 func (f *SettlementFormat) layout() (layout table.Layout, headings map[string]string) {
 	layout.Name, headings = f.Name, map[string]string{}
 	for _, c := range f.Columns {

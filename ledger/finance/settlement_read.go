@@ -28,15 +28,16 @@ type SettlementLine struct {
 	Sold         int64
 	SoldCurrency string
 	At           time.Time // to the microsecond
-	// Elsewhere is true if the file attributes the payment to another system in the same account. For refunds, that may be
-	// wrong.
+	// Elsewhere is true if the file attributes the payment to another system that uses the same provider account. For
+	// refunds, the attribution may be wrong.
 	Elsewhere bool
 }
 
 const (
 	settlementTextMax   = 255     // bytes of an id
 	settlementAmountMax = 1 << 60 // sums of three cannot overflow
-	// Limits for future times, which are normal for payouts, because they carry their arrival date.
+	// Limits on how far in the future a line's time may be. Future times are normal for payouts, which carry their arrival
+	// date.
 	settlementAheadWarn = 31 * 24 * time.Hour
 	settlementAheadMax  = 2 * 365 * 24 * time.Hour
 )
@@ -59,9 +60,9 @@ type settlementReader struct {
 	warnings []string
 }
 
-// ReadSettlement calls each for every line of a settlement file, in order. It returns the format's provider ("" for the
-// generic format), the number of lines, and warnings. If it returns an error, such as a *table.Error with the invalid
-// lines, the caller must discard all lines.
+// ReadSettlement parses a settlement file and passes its lines to the callback, in order. It returns the format's
+// provider ("" for the generic format), the number of lines, and warnings. If it returns an error, such as a
+// *table.Error with the invalid lines, the caller must discard all lines.
 func ReadSettlement(src table.Source, o SettlementOptions,
 	each func(*SettlementLine)) (provider string, lines int, warnings []string, err error) {
 	r := &settlementReader{SettlementOptions: o, warned: map[string]bool{}}
@@ -110,7 +111,7 @@ func (r *settlementReader) warn(key, format string, args ...any) {
 	}
 }
 
-// has reports whether the file has a column, by our name.
+// has reports whether the file has the column with the given internal field name.
 func (r *settlementReader) has(row *table.Row, name string) bool {
 	heading := r.headings[name]
 	return heading != "" && row.Has(heading)
@@ -277,7 +278,8 @@ func (r *settlementReader) amount(row *table.Row, name, currency string) (int64,
 	return minor, true
 }
 
-// sold reads the amount that the buyer paid in another currency. Its sign may be missing for refunds and disputes.
+// sold reads the amount that the buyer paid, if it was in another currency. The amount may be unsigned for refunds and
+// disputes.
 func (r *settlementReader) sold(row *table.Row, l *SettlementLine) (ok bool) {
 	if r.text(row, "sold") == "" || r.text(row, "sold_currency") == "" || l.Category != "charge" &&
 		l.Category != "refund" && l.Category != "dispute" {

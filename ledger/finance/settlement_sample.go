@@ -11,8 +11,8 @@ import (
 	"ticketrush/ledger/money"
 )
 
-// SandboxSettlement writes the sandbox bank's settlements so far as a file in our own format, and returns the number
-// of lines. Repeated calls write the same lines.
+// SandboxSettlement writes all settlements of the sandbox payment provider as a file in the generic format, and returns
+// the number of lines. Repeated calls write the same lines.
 func (d *Service) SandboxSettlement(ctx context.Context, w io.Writer) (lines int, err error) {
 	out := csv.NewWriter(w)
 	err = d.inTx(ctx, &sql.TxOptions{ReadOnly: true}, func(tx *sql.Tx) error {

@@ -29,7 +29,7 @@ type ImportedFile struct {
 	Reason      string     `json:"reason,omitempty"`
 }
 
-// Withdrawn is the result of a withdrawal.
+// Withdrawn is the result of WithdrawSettlement, which undoes the import of a settlement file.
 type Withdrawn struct {
 	File  ImportedFile
 	Again bool  // already withdrawn, see File; nothing was done
@@ -89,7 +89,8 @@ func (d *Service) WithdrawSettlement(ctx context.Context, name, reason, by strin
 	return done, err
 }
 
-// findSettlementFile returns a file by its id, or by its name if only one file with that name still counts.
+// findSettlementFile looks up a file by ID or by name. A name matches if exactly one file with that name has not been
+// withdrawn.
 func findSettlementFile(files []ImportedFile, name string) (*ImportedFile, error) {
 	var named []*ImportedFile
 	var live []string

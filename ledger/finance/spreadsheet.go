@@ -15,7 +15,7 @@ type Spreadsheet struct {
 	rows   [][]any
 }
 
-// Money is a cell with an amount. The file has it in major units.
+// Money is a cell that holds an amount. It is written in major units.
 type Money struct {
 	Minor    int64
 	Currency string
@@ -42,8 +42,8 @@ func (t *Spreadsheet) Add(cells ...any) {
 	t.rows = append(t.rows, row)
 }
 
-// CSV returns the table for a spreadsheet with a locale, as de-DE. Without one it has commas, decimal points and ISO
-// dates. The error of an unknown locale wraps ErrExport.
+// CSV returns the table as CSV for a spreadsheet locale such as de-DE. Without a locale, it uses commas, decimal points
+// and ISO dates. For an unknown locale it returns an error that wraps ErrExport.
 func (t *Spreadsheet) CSV(localeName string) (file []byte, err error) {
 	l := locale{point: ".", comma: ",", date: day}
 	if localeName != "" {

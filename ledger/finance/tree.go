@@ -17,11 +17,11 @@ import (
 // leafBatchSize is the number of transfers that are hashed and stored in one step.
 const leafBatchSize = 20_000
 
-// emptyRoot is the root of the tree before the first closing.
+// emptyRoot is the root hash of the Merkle tree before the first day is closed.
 var emptyRoot, _ = tlog.TreeHash(0, nil)
 
-// growingTree is the right edge of the stored tree: the last hash of each level. That is enough to append and to
-// compute the root.
+// growingTree is the right edge of the stored Merkle tree: the last hash of each level. That is enough to append leaves
+// and to compute the root.
 type growingTree struct {
 	size int64
 	last [64]struct {
@@ -30,7 +30,7 @@ type growingTree struct {
 	}
 }
 
-// ReadHashes returns hashes of the edge, which is all that an append reads.
+// ReadHashes implements tlog.HashReader for the tree's right edge, which has all hashes that an append needs.
 func (g *growingTree) ReadHashes(indexes []int64) ([]tlog.Hash, error) {
 	out := make([]tlog.Hash, len(indexes))
 	for i, x := range indexes {
@@ -43,7 +43,7 @@ func (g *growingTree) ReadHashes(indexes []int64) ([]tlog.Hash, error) {
 	return out, nil
 }
 
-// append adds a leaf and returns its hashes to store.
+// append adds a leaf and returns the new hashes that the caller must store.
 func (g *growingTree) append(leaf tlog.Hash) ([]tlog.Hash, error) {
 	hashes, err := tlog.StoredHashesForRecordHash(g.size, leaf, g)
 	if err != nil {
@@ -59,7 +59,7 @@ func (g *growingTree) append(leaf tlog.Hash) ([]tlog.Hash, error) {
 // root returns the root hash.
 func (g *growingTree) root() (tlog.Hash, error) { return tlog.TreeHash(g.size, g) }
 
-// loadTree loads the edge of the tree at a size.
+// loadTree loads the right edge of the Merkle tree as it was with the given number of leaves.
 func (d *Service) loadTree(ctx context.Context, tx db.DBTX, size int64) (*growingTree, error) {
 	g := &growingTree{size: size}
 	for i := range g.last {

@@ -198,8 +198,8 @@ func (s *Server) recovery() (settings []string) {
 	return settings
 }
 
-// Copy copies a stopped server's cluster to a new directory, for use as another server's Options.Dir. If restore is
-// true, it prepares the copy for Options.RestoreFrom.
+// Copy copies a stopped server's cluster to a new directory, for use as another server's Options.Dir. If the restore
+// parameter is true, it prepares the copy for Options.RestoreFrom.
 func (s *Server) Copy(ctx context.Context, to string, restore bool) error {
 	_, done := s.current()
 	select {

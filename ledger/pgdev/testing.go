@@ -37,7 +37,8 @@ type template struct {
 }
 
 // Test creates a database for one test, on a server that the package's tests share and that stops with the process. The
-// database is cloned from a template. prepare runs once per key, with the template's connection string.
+// database is cloned from a template. The prepare function fills the template once per key, and receives its connection
+// string.
 func Test(t TB, key string, prepare func(ctx context.Context, dsn string) error) *Database {
 	t.Helper()
 	ctx := context.Background()

@@ -7,7 +7,8 @@ import (
 	"ticketrush/ledger"
 )
 
-// haltChecks report the halt. A ledger that has lost commits is consistent in itself, so no other check finds the loss.
+// haltChecks report whether sales are halted. A ledger that has lost commits is still internally consistent, so no
+// other check finds the loss.
 var haltChecks = []check{
 	{name: "halt", about: "the nodes have found no lost commits", run: checkHalt},
 }
@@ -27,8 +28,8 @@ func checkHalt(ctx context.Context, r *reconciler) error {
 	return err
 }
 
-// sellingUntil returns the last time at which the pins of a paid order could become sales: the start of the halt, or
-// the time of the snapshot.
+// sellingUntil returns the last time at which the pinned seats of a paid order could have been sold. That is when sales
+// were halted, or else the time of the snapshot.
 func (r *reconciler) sellingUntil(ctx context.Context) (time.Time, error) {
 	identity, err := r.q.IdentityGet(ctx)
 	if identity.HaltedAt.Valid {

@@ -12,9 +12,9 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// Reconcile reads the journal, the seats and the sales as packed records of fixed width: reading them column by column
-// would take longer than all checks. The widths are those of the ..._send functions in queries/reconcile.sql, in their
-// order. NULL is zero.
+// The journal, the seats and the sales are read as packed records of fixed width, because reading them column by column
+// would take longer than all checks. The field widths and their order match the ..._send functions in
+// queries/reconcile.sql. NULL is encoded as zero.
 const (
 	movementBytes = 6*8 + 4 + 8 + 8 + 16 + 16
 	seatBytes     = 4 + 8 + 2 + 4 + 4 + 16 + 16

@@ -11,11 +11,12 @@ import (
 // verifies the hash chain and replays the movements; then it compares the result with the seats and the sales. A seat
 // never changes its partition, so only one group of partitions is in memory at a time.
 
-// journalChecks are the checks that a walk computes. Its duration is attributed to the first.
+// journalChecks are the checks that one scan of the journal (a walk) computes. The scan's duration is attributed to the
+// first check.
 var journalChecks = []string{"chain", "movements", "seats", "epochs", "sales"}
 
 const (
-	// walkShards is the number of walks over which the partitions are divided, balanced by batch count.
+	// walkShards is the number of journal scans over which the partitions are divided, balanced by batch count.
 	walkShards = 4
 	// groupBatches limits the batches in a group of partitions. Grouping saves queries for small partitions.
 	groupBatches = 2000
@@ -23,7 +24,7 @@ const (
 	pageBatches = 500
 )
 
-// walk is the state of a walk over one shard of the partitions.
+// walk is the state of a journal scan over one shard of the partitions.
 type walk struct {
 	r                                      *reconciler
 	chain, movements, seats, epochs, sales *tally
@@ -82,7 +83,7 @@ func shardPartitions(parts []db.ReconcilePartsRow, shard int) []db.ReconcilePart
 	return parts[min(first, end):end]
 }
 
-// checkGroup checks a contiguous range of partitions. Those in the range that are not in parts are empty.
+// checkGroup checks a contiguous range of partitions. Partitions in the range that the parts slice omits are empty.
 func (w *walk) checkGroup(ctx context.Context, parts []db.ReconcilePartsRow) error {
 	first, last := parts[0].Part, parts[len(parts)-1].Part
 	epochs, err := readEpochHistory(ctx, w.r, first, last)

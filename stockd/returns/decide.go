@@ -113,7 +113,8 @@ func (l *Waitlist) reserve(o *waiter) bool {
 	return true
 }
 
-// better reports whether p suits w better than o does. Both must have enough stock.
+// better reports whether pool p suits request w better than pool o. A pool in which the party can sit together wins if
+// the party prefers that; otherwise the pool with less free stock wins. Both pools must have enough stock.
 func (p *remainder) better(o *remainder, w *Request) bool {
 	if w.Together && (p.run >= w.Quantity) != (o.run >= w.Quantity) {
 		return p.run >= w.Quantity

@@ -9,7 +9,7 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// workDomain is the domain separation prefix of a work's digest.
+// workDomain is the domain separation prefix for the digest of a work (one partition's share of a batch).
 const workDomain = "ticketrush/work/v1"
 
 // Digest returns the digest of w in the layout that package journal defines. It covers all requested operations,
