@@ -89,8 +89,8 @@ func (d *Service) WithdrawSettlement(ctx context.Context, name, reason, by strin
 	return done, err
 }
 
-// findSettlementFile looks up a file by ID or by name. A name matches if exactly one file with that name has not been
-// withdrawn.
+// findSettlementFile looks up a file by ID or by name. It prefers a file that has not been withdrawn, and returns
+// ErrNoSettlementFile if the name is unknown or ambiguous.
 func findSettlementFile(files []ImportedFile, name string) (*ImportedFile, error) {
 	var named []*ImportedFile
 	var live []string
