@@ -153,8 +153,8 @@ var (
 	Queued = define("An API client requests a protected path without a pass.", Document{
 		Type: "/problems/queued", Status: http.StatusTooManyRequests,
 		Title: "You are in the waiting room",
-		Detail: "The waiting room answers, not the site. Join, and claim a pass when it is your turn. A monitor of the " +
-			"site needs a bypass.",
+		Detail: "This response comes from the waiting room, not the site. Join the queue, and claim a pass when it is " +
+			"your turn. A monitor of the site needs a bypass.",
 	})
 	Ended = define("An API client requests a protected path after the sale.", Document{
 		Type: "/problems/room-ended", Status: http.StatusForbidden,
