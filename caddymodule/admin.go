@@ -76,7 +76,7 @@ type referenceJSON struct {
 	Why     string             `json:"why"`
 }
 
-// largestNetworks is the number of networks in the filter report.
+// largestNetworks is how many IP networks the admin API's bot filter report lists, those with the most places first.
 const largestNetworks = 20
 
 // serveFilter serves GET /waiting_room/rooms/{room}/filter.
@@ -108,7 +108,8 @@ func serveFilter(w http.ResponseWriter, r *http.Request, k *line.Room) error {
 	return nil
 }
 
-// explainReference decodes a support reference and reports why the filter delays that visitor.
+// explainReference decodes the reference code that the waiting page shows to a delayed visitor, and reports why the bot
+// filter delays that visitor.
 func (h *Handler) explainReference(reference string, rules filterRules, now time.Time) (*referenceJSON, error) {
 	raw, err := hex.DecodeString(strings.ReplaceAll(strings.TrimSpace(reference), "-", ""))
 	if err != nil || len(raw) != 9 {

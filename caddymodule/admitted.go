@@ -57,7 +57,8 @@ func (h *Handler) setVisitorHeaders(r *http.Request, v *visit, vars map[string]a
 	vars[h.admittedVar] = true
 }
 
-// siteWriter wraps the site's response. It sets the room's cookies, and processes and removes these headers:
+// siteWriter wraps the protected site's response. It sets the room's cookies, and processes and removes the headers
+// with which the site controls the visitor's pass (Wr-Command) and reports its own load (Wr-Pressure):
 //
 //	Wr-Command: release | revoke | extend=‹seconds›
 //	Wr-Pressure: 0..1

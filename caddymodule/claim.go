@@ -153,7 +153,8 @@ func (h *Handler) verifyDeviceSignature(v *visit, in *input, prefix string) erro
 	return nil
 }
 
-// challenge returns a new challenge for the browser to sign, or "" if the place is not bound to a browser's key.
+// challenge returns a short-lived token that the browser signs to prove that it holds the private key to which the
+// place is bound. It returns "" if the place is not bound to a key.
 func (h *Handler) challenge(v *visit) string {
 	keys := h.keeper.Keys()
 	if !v.bound() || keys == nil {

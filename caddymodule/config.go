@@ -217,7 +217,8 @@ type Places struct {
 	Work int `json:"work,omitempty"`
 }
 
-// Suspicion is a bot filter rule. Matching visitors get none of their network's free (unchallenged) places.
+// Suspicion is a bot filter rule that marks matching visitors as suspected bots. They must pass a challenge, such as a
+// proof of work or a wait, even if their network has not used up its quota of unchallenged places.
 type Suspicion struct {
 	// Name identifies the rule in logs and metrics.
 	Name string `json:"name"`

@@ -167,8 +167,8 @@ func checkCookieDomain(domain string) error {
 // A visitor reaches the site from the waiting page, so Referer names that page. The original referrer is kept in a
 // cookie, not at the edge, and is passed to the site as X-Wr-Referrer.
 
-// referrerMax bounds the cookie's value, which the browser sends with each request. A longer referrer is reduced to its
-// origin.
+// referrerMax limits the length of the Referer that is saved in a cookie while the visitor waits, because the browser
+// sends that cookie with each request. A longer URL is reduced to its origin.
 const referrerMax = 512
 
 // saveReferrer stores the Referer of a navigation by a visitor who has no place yet.

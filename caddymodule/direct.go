@@ -21,13 +21,15 @@ import (
 //
 //	/shop/cart ──307, place cookie──► /.wr/v1/ROOM/enter ──307, pass cookie──► /shop/cart
 
-// Values of Handler.Queue.
+// Values of Handler.Queue, which selects whether every visitor joins the queue, or visitors skip it while there is
+// spare capacity.
 const (
 	queueAlways   = "always"
 	queueWhenFull = "when_full"
 )
 
-// admitDirectly requests a direct admission. If the outcome is room.OutcomeAdmitted, v has the new place and pass.
+// admitDirectly asks the owner to admit the visitor without queueing (a direct admission). If the outcome is
+// room.OutcomeAdmitted, v has the new place and pass.
 func (h *Handler) admitDirectly(r *http.Request, v *visit) room.Entered {
 	queue := room.Entered{Outcome: room.OutcomeQueue}
 	if h.keeper.Keys() == nil || request.IsPrefetch(r) || request.IsEarlyData(r) {
@@ -67,7 +69,8 @@ func (h *Handler) admitDirectly(r *http.Request, v *visit) room.Entered {
 	return entered
 }
 
-// newEntry builds the request for a direct admission. ok is false if the bot filter forbids it.
+// newEntry builds the request that asks the owner to admit the visitor without queueing. ok is false if the bot filter
+// suspects the visitor or requires a sign-in.
 func (h *Handler) newEntry(r *http.Request, v *visit) (e room.Entry, ok bool) {
 	facts, rule := h.collectFacts(r, v, &input{}), h.filterRules()
 	facts.Waited = 0
@@ -97,9 +100,9 @@ func (h *Handler) newEntry(r *http.Request, v *visit) (e room.Entry, ok bool) {
 	return e, true
 }
 
-// directCounter returns a function that counts a confirmed pass against the free places of the request's network. The
-// function may be called after the request has ended. The since parameter is the issue time of the visitor's unsettled
-// place.
+// directCounter returns a callback that charges an admission without queueing to the bot filter's quota for r's
+// network. The callback runs once the client has presented its pass, possibly after r has ended. The since parameter is
+// the issue time of the visitor's place, which then stops counting as waiting for the filter.
 func (h *Handler) directCounter(r *http.Request, since time.Time) func() {
 	network, counts := h.clientAddr(r)
 	if !counts {
@@ -114,8 +117,8 @@ func (h *Handler) directCounter(r *http.Request, since time.Time) func() {
 	}
 }
 
-// issuePlace signs the place of a session. While the session is provisional, the place is marked as unsettled (it has
-// not passed the bot filter).
+// issuePlace signs a place with the rank of session s, and stores it in v. If s is provisional (admitted without
+// queueing, and the client has not presented the pass yet), the place is marked as not having passed the bot filter.
 func (h *Handler) issuePlace(v *visit, s *room.Session) error {
 	if v.place == "" {
 		v.flags = pass.NoJS | pass.Unbound

@@ -28,7 +28,7 @@ import (
 // queue, until the client presents it again and meets the requirements of package botfilter, usually none. This state
 // is stored in the token, not at the edge.
 
-// Values of Handler.Filter.
+// Values of Handler.Filter, which selects whether the bot filter is enforced, only measured (shadow) or disabled.
 const (
 	filterOn     = "on"
 	filterShadow = "shadow" // places always settle, and metrics record what would have been required
@@ -150,7 +150,8 @@ func (h *Handler) trySettle(r *http.Request, v *visit, in *input) error {
 	return nil
 }
 
-// markSettled adds the place to the queue or the lobby. It may be repeated for a lobby place.
+// markSettled records that v's place has passed the bot filter, which adds it to the queue or the lobby. It is safe to
+// call again for a lobby place.
 func (h *Handler) markSettled(r *http.Request, v *visit, slow bool) error {
 	ctx, cancel := context.WithTimeout(r.Context(), lobbyTimeout)
 	defer cancel()
@@ -212,8 +213,8 @@ func (h *Handler) ensurePlace(r *http.Request, v *visit, flags pass.Flags) {
 	}
 }
 
-// settledBy returns the metric label for how a place passed the bot filter. v.Open can be true only if the filter is
-// off or in shadow mode.
+// settledBy returns the metric label for how a place passed the bot filter. If the filter is off or in shadow mode, a
+// place passes even with unmet requirements (v.Open), and the label names what it would have needed.
 func settledBy(v botfilter.Verdict) string {
 	switch {
 	case v.SignIn:
@@ -359,10 +360,10 @@ func (h *Handler) checkFilter() error {
 // workMax is the upper limit of Places.Work. At this cost a slow phone needs minutes.
 const workMax = 1_000_000
 
-// bookedMark is an offset added to the expiry of an unsettled place to show that the rate limiter has booked a due time
-// for it. Tokens have no spare bytes, so the expiry is set to due + OpenLife + bookedMark, and the Issued field holds
-// the start of the wait. Older edges use Issued the same way but add no offset, so their places get a due time when
-// they are presented here.
+// bookedMark encodes one flag in a place token, which has no spare bytes: that the per-address rate limiter has booked
+// a due time, the earliest time at which the place may pass the bot filter. Such a token expires at due + OpenLife +
+// bookedMark, and its Issued field holds the start of the wait. Older edges use Issued the same way but add no offset,
+// so their places count as unbooked and get a due time when they are presented here.
 const bookedMark = time.Second
 
 // openExpiry returns the token expiry of a place that has not passed the bot filter yet.
@@ -390,8 +391,9 @@ func (h *Handler) booking(r *http.Request, rules filterRules, trusted bool) botf
 	return b
 }
 
-// schedulePlace applies the per-address rate limit to an unsettled place, and adds the delay to f. If preview is true,
-// it only computes the delay, so that first requests, possibly from clients without cookies, consume no allowance.
+// schedulePlace applies the per-address rate limit to a place that has not passed the bot filter, and adds the delay to
+// f. If preview is true, it only computes the delay, so that first requests, possibly from clients without cookies, do
+// not use up the address's quota.
 func (h *Handler) schedulePlace(r *http.Request, v *visit, rules filterRules, f *botfilter.Facts, preview bool) {
 	if rules.mode == filterOff || rules.Accounts || f.Account || f.Code {
 		return
@@ -407,7 +409,8 @@ func (h *Handler) schedulePlace(r *http.Request, v *visit, rules filterRules, f 
 	h.suspectDelayedProxy(r, f.Delay)
 }
 
-// drawMargin is the time that a client needs to send a request once its wait is over.
+// drawMargin is the time allowed for a client's next request after its bot filter delay, when predicting whether the
+// visitor will miss the draw.
 const drawMargin = time.Second
 
 // missesDraw reports whether the lobby closes before a wait of waitS seconds is over, and the seconds until it closes.

@@ -25,7 +25,8 @@ import (
 // room.Room.Offer and Handover). The owner receives only a digest of the code. It rate limits wrong codes across all
 // visitors, because an attacker has many addresses.
 
-// codeDigest returns the digest by which the owner identifies a handover code.
+// codeDigest returns the digest by which the owner identifies a handover code, the code with which a visitor moves a
+// place to another device.
 func (h *Handler) codeDigest(edition uint16, c pass.HandoverCode) (d room.Digest) {
 	return room.Digest(h.keeper.Keys().HandoverCodes(h.Room, edition).Digest(c)[:len(d)])
 }
@@ -49,8 +50,8 @@ type offerJSON struct {
 	QR string `json:"qr,omitempty"`
 }
 
-// serveOffer issues a handover code for the visitor's place, replacing any earlier code. If the request has a code, it
-// only reports whether that offer is still pending.
+// serveOffer issues a handover code, with which the visitor can move the place to another device. It replaces any
+// earlier code. If the request already has a code, serveOffer only reports whether that code is still pending.
 func (h *Handler) serveOffer(w http.ResponseWriter, r *http.Request) {
 	in, ok := h.readInput(w, r)
 	if !ok {
@@ -211,8 +212,8 @@ var errInsideHere = errors.New("this device is already admitted: use the code af
 // errUnsettled rejects a handover offer for a place that has not passed the bot filter.
 var errUnsettled = errors.New("the place is not settled yet")
 
-// deviceDigest identifies the receiving device by its key or nonce, which makes handovers idempotent. Without either,
-// the digest is random.
+// deviceDigest identifies the device that redeems a handover code, by its key or nonce, so that a retry from that
+// device is idempotent. Without either, the digest is random.
 func deviceDigest(in *input) (d room.Digest) {
 	switch {
 	case in.device.Known():

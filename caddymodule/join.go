@@ -171,8 +171,9 @@ func (h *Handler) placeTTL(now time.Time) time.Duration {
 	return ttl
 }
 
-// bindPlace binds an unbound place to a browser's key; the caller must sign it afterwards. The visitor ID does not
-// change, or one place could be turned into many.
+// bindPlace binds an unbound place to the browser key k, so that only that browser can claim its pass. The caller must
+// sign the place afterwards. The visitor ID is kept; otherwise, binding copies of one place to different keys would
+// create many places.
 func (h *Handler) bindPlace(v *visit, k *pass.DeviceKey) error {
 	switch {
 	case !k.Known():

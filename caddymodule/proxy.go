@@ -16,7 +16,8 @@ import (
 	"ticketrush/caddymodule/internal/respond"
 )
 
-// route identifies how a request reached the room, which limits the responses that the room can send.
+// route identifies whether a request reached the room directly or through one of the kinds of forward-auth proxy. That
+// determines which responses can reach the client.
 type route uint8
 
 const (
@@ -143,7 +144,8 @@ type untrustedProxy struct {
 	Warning string `json:"warning"`
 }
 
-// A network with a fifth of all places, and at least 200, is more likely an untrusted proxy than real visitors.
+// Thresholds for detecting a proxy that is missing from trusted_proxies. A network with at least 200 places and a fifth
+// of all places is more likely such a proxy than real visitors.
 const (
 	proxyPlaces = 200
 	proxyShare  = 5
@@ -165,8 +167,8 @@ func (h *Handler) detectLocalProxy(r *http.Request) {
 	}
 }
 
-// suspectProxy reports an untrusted proxy on a public address. Any client can send X-Forwarded-For, so the network must
-// also have a large share of the places.
+// suspectProxy warns the operator if r seems to come through a public proxy that is missing from trusted_proxies. Any
+// client can send X-Forwarded-For, so the sender's network must also have a large share of all places.
 func (h *Handler) suspectProxy(r *http.Request, used botfilter.Usage) {
 	all := h.shared.counted.Add(1)
 	if used.Network >= proxyPlaces && int64(used.Network)*proxyShare >= all && request.IsForwardedByUntrusted(r) {
@@ -178,8 +180,8 @@ func (h *Handler) suspectProxy(r *http.Request, used botfilter.Usage) {
 // it at about 30 places over its allowance.
 const proxyDelay = 2 * time.Minute
 
-// suspectDelayedProxy detects an untrusted proxy by its rate-limit delay. The delay keeps such a proxy below the
-// proxyPlaces threshold, so suspectProxy would miss it.
+// suspectDelayedProxy warns the operator of a proxy missing from trusted_proxies if the per-address rate limit delays r
+// by proxyDelay or more. That limit keeps such a proxy below the proxyPlaces threshold, so suspectProxy would miss it.
 func (h *Handler) suspectDelayedProxy(r *http.Request, delay time.Duration) {
 	if delay >= proxyDelay && request.IsForwardedByUntrusted(r) {
 		h.reportProxy(r, "all visitors share the limit of one address")

@@ -15,8 +15,9 @@ import (
 // refreshWait limits how long a request with a valid pass waits for a renewal before it proceeds with the old pass.
 const refreshWait = 250 * time.Millisecond
 
-// refresh confirms a provisional pass. With `renew auto` it also renews a pass after a quarter of its TTL, and replaces
-// an expired pass whose session is still active.
+// refresh updates the request's pass with the owner. It confirms a provisional pass, one that was issued without
+// queueing and is presented for the first time. With `renew auto` it also renews a pass after a quarter of its TTL, and
+// replaces an expired pass whose session is still active.
 func (h *Handler) refresh(r *http.Request, v *visit) {
 	switch {
 	case v.pass == "":
@@ -46,7 +47,8 @@ func (h *Handler) purpose(r *http.Request, v *visit) room.Purpose {
 	return room.PurposePresented
 }
 
-// mayReplace reports whether the request has an expired pass whose session may continue.
+// mayReplace reports whether `renew auto` is on and the request has only an expired pass. The owner can replace such a
+// pass if the visitor still holds the slot.
 func (h *Handler) mayReplace(v *visit) bool {
 	return h.RenewAuto && v.pass == "" && v.lastPass != nil && !v.lastPass.Expires.After(h.keeper.Now())
 }

@@ -201,7 +201,8 @@ func admittedVar(name string) string { return "waiting_room.admitted." + name }
 // modeVar is the request variable that holds modeShadow or modePassthrough. It is unset when the room is enforced.
 const modeVar = "waiting_room.mode"
 
-// Values of Handler.Mode.
+// Values of Handler.Mode, which selects whether the room queues visitors (enforce), only records what it would do
+// (shadow), or lets all requests through (passthrough).
 const (
 	modeEnforce     = "enforce"
 	modeShadow      = "shadow"

@@ -174,7 +174,7 @@ func (v *visit) turnOver() bool { return v.place != "" && v.flags&pass.TurnOver 
 // inDraw reports whether the owner has entered this lobby place in the draw. The flag is stored in the token.
 func (v *visit) inDraw() bool { return v.place != "" && v.rank == 0 && v.flags&pass.InDraw != 0 }
 
-// slow reports whether the place is in the slow lane.
+// slow reports whether the place is in the slow lane, the low-priority queue for suspected bots.
 func (v *visit) slow() bool { return v.place != "" && room.RankClass(v.rank) == room.ClassSlow }
 
 // reference returns the support reference shown to a visitor whom the bot filter delays, or "" for other visitors. It

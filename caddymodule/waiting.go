@@ -156,7 +156,8 @@ func (h *Handler) forwardWithoutPass(w http.ResponseWriter, r *http.Request, nex
 	return site.serve(next)
 }
 
-// admitShadowDirectly requests a direct admission with a short timeout, and reports whether it was granted.
+// admitShadowDirectly asks the owner to admit the visitor without queueing, and reports whether it did. Its timeout is
+// short, because a room in shadow mode only observes and should not delay the request.
 func (h *Handler) admitShadowDirectly(r *http.Request, v *visit) bool {
 	ctx, cancel := context.WithTimeout(r.Context(), refreshWait)
 	defer cancel()

@@ -47,7 +47,7 @@ type Config struct {
 // BodyMax is the maximum size of a request body. Organisers' uploads may be larger; they are streamed and not retried.
 const BodyMax = 64 << 10
 
-// KeyHeader carries the internal key.
+// KeyHeader is the request header with the shared secret that authenticates a caller to stockd's internal API.
 const KeyHeader = "X-Stockd-Internal-Key"
 
 // Client is an http.RoundTripper that routes each request to the owning node. It is safe for concurrent use.

@@ -39,8 +39,9 @@ func (n *ejections) isEjected(addr string, now time.Time) bool {
 	return ok && now.Before(until)
 }
 
-// pick returns the address for the next attempt: the hint from a 421, the owner, or else any live node in round-robin
-// order. An ejected node is used only if all are ejected.
+// pick returns the address for the next attempt: the node named by a 421 (Misdirected Request) response, the
+// partition's owner, or else any live node in round-robin order. A node that was recently unreachable (ejected) is used
+// only if all nodes are ejected.
 func (c *Client) pick(k *call, now time.Time) (string, bool) {
 	if k.hint != "" && !c.nodes.isEjected(k.hint, now) {
 		return k.hint, true

@@ -58,7 +58,7 @@ var roomProblems = []struct {
 	{"not-ready", http.StatusServiceUnavailable, host.ErrNotReady},
 }
 
-// Codes of *host.InvalidChange.
+// RoomProblem codes for an operator's change that the owner rejected with a *host.InvalidChange.
 const (
 	codeChange = "change"
 	codeAction = "action" // InvalidChange.Unknown is set

@@ -200,8 +200,9 @@ func (c *Client) Owner(part stock.PartitionID) (addr string, epoch int64, ok boo
 	return c.routes.Owner(part)
 }
 
-// pollWait is the duration of a long poll, and pollGrace the extra time allowed for its response. Their sum is well
-// below the session TTL, so that the client finds the new owners even if the polled node freezes.
+// pollWait is the duration of a long poll for route changes, and pollGrace the extra time allowed for its response.
+// Their sum is well below the TTL of a node's lease, so that if the polled node freezes, the client switches to another
+// in time to find the new owners.
 const (
 	pollWait  = time.Second
 	pollGrace = 500 * time.Millisecond
@@ -231,7 +232,7 @@ func (c *Client) pollRoutes() {
 	}
 }
 
-// sources returns the internal addresses of the seeds and the live nodes.
+// sources returns the internal addresses from which routes can be fetched: Config.Seeds, then the other live nodes.
 func (c *Client) sources() []string {
 	sources := slices.Clone(c.cfg.Seeds)
 	for _, n := range c.routes.Nodes() {

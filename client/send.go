@@ -88,8 +88,8 @@ func (c *Client) watch(k *call, addr string, cancel context.CancelCauseFunc) (en
 	}
 }
 
-// nonMemberTimeout is the timeout of an attempt at a node that has left the cluster. Such a node may be frozen, or only
-// cut off from its peers and still selling.
+// nonMemberTimeout is the timeout of a request to a node that has left the cluster. It is short because the node may be
+// frozen. The node is still tried because it may only be cut off from the other nodes, and still selling.
 const nonMemberTimeout = 300 * time.Millisecond
 
 // headerTimeout returns the response header timeout for the next attempt.

@@ -22,13 +22,15 @@ const (
 	quietInterval = time.Second // between an address's unchallenged places while the queue is empty
 )
 
-// Pending holds the waiting times of a place that has not passed the bot filter yet. It is stored in the place's token.
+// Pending tracks the bot filter's two delays for a place that has not passed the filter yet: the per-address rate
+// limit, and the wait that replaces a proof of work. It is stored in the place's token.
 type Pending struct {
 	Since time.Time // the start of the Patience delay; in the future until the place is due
 	Due   time.Time // the earliest time at which it counts; zero until it is booked
 }
 
-// Booking is a request to the per-address rate limiter for a due time, the earliest time at which a place can count.
+// Booking asks the per-address rate limiter for a place's due time: the earliest time at which the place may pass the
+// bot filter and count in the queue.
 type Booking struct {
 	Address netip.Addr // invalid for an address that is not limited
 	Tid     [16]byte
@@ -82,8 +84,8 @@ func (n *Networks) Schedule(now time.Time, b Booking, p *Pending, f *Facts) {
 	f.Delay, f.Waited = max(0, due.Sub(now)), waited
 }
 
-// book returns the due time of a place, and whether that time is now reserved for it. The held parameter is the place's
-// previous due time, or zero.
+// book returns a place's due time (when its address's rate limit lets it pass the bot filter), and whether that time is
+// now reserved for it. The held parameter is the place's previous due time, or zero.
 func (n *Networks) book(now time.Time, b *Booking, held time.Time) (due time.Time, booked bool) {
 	key := bookingKey{n.addressKey(b.Address), b.Tid, b.Rank, b.Edition}
 	if key.address == 0 {
@@ -157,7 +159,8 @@ func (n *Networks) QuietAllowed(now time.Time, b Booking) bool {
 	return float64(a.quiet-now.UnixMilli())/float64(quietInterval.Milliseconds()) <= b.allowance()-1
 }
 
-// AddQuiet counts a place that skipped the filter because no visitor waited.
+// AddQuiet records that a place from addr skipped the bot filter because the queue was empty. It charges the rate limit
+// that QuietAllowed checks.
 func (n *Networks) AddQuiet(now time.Time, addr netip.Addr) {
 	key := n.addressKey(addr)
 	if key == 0 {

@@ -82,8 +82,8 @@ func Decide(f Facts, l Limits) Verdict {
 	return v
 }
 
-// network returns the network's usage, scaled for comparison with the limits. It divides the count instead of
-// multiplying the limits, so that no configured number overflows.
+// network returns the number of places counted for the visitor's IPv4 /24 or IPv6 /48, for comparison with the quotas.
+// A trusted visitor gets trustFactor times the quotas; dividing the count instead of multiplying them avoids overflow.
 func (f Facts) network() int {
 	if f.Trusted {
 		return f.Used.Network / trustFactor
@@ -91,7 +91,8 @@ func (f Facts) network() int {
 	return f.Used.Network
 }
 
-// wide returns the usage of the IPv6 /32, scaled for comparison with the quota of a /48.
+// wide returns the number of places counted for the visitor's IPv6 /32, scaled down so that its larger quota can be
+// checked against the limits of a /48. It is scaled down further for a trusted visitor.
 func (f Facts) wide() int {
 	used := f.Used.Wide * narrowFree / wideFree
 	if f.Trusted {

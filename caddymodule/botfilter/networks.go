@@ -27,7 +27,7 @@ type Usage struct {
 	Wide    int // of the IPv6 /32; 0 for IPv4
 }
 
-// Network is one entry of [Networks.Largest].
+// Network reports to operators how many places one IP network has taken in its current hour; see [Networks.Largest].
 type Network struct {
 	Ref    string `json:"ref"`    // a keyed hash of the network, equal at all edges with the same key
 	Prefix int    `json:"prefix"` // 24 is an IPv4 network; 48 and 32 are IPv6 networks
@@ -55,7 +55,8 @@ type places struct {
 	count       uint32
 }
 
-// NewNetworks returns empty counters. Edges with the same key compute the same references for a network.
+// NewNetworks returns empty per-network counters. They identify a network by a hash keyed with key, so edges with the
+// same key report the same Network.Ref for it.
 func NewNetworks(key []byte) *Networks {
 	secret := sha256.Sum256(key)
 	hash, errHash := aes.NewCipher(secret[:])
@@ -157,7 +158,8 @@ func (n *Networks) Largest(now time.Time, k int) []Network {
 	return slices.Clone(all[:max(0, min(k, len(all)))])
 }
 
-// keys returns the keys of the networks that contain addr. A missing network has the key 0.
+// keys returns the counter keys of addr's IPv4 /24 or IPv6 /48 (network) and of its IPv6 /32 (wide). The wide key is 0
+// for IPv4, and both are 0 for an invalid address.
 func (n *Networks) keys(addr netip.Addr) (network, wide networkKey) {
 	switch addr = addr.Unmap(); {
 	case addr.Is4():
@@ -215,8 +217,8 @@ func (n *Networks) forget(now time.Time) {
 	}
 }
 
-// within reports whether the Unix time in the second parameter is less than an hour before or after now. Counts
-// therefore also reset if the clock steps back by more than an hour.
+// within reports whether second, a Unix time, is less than an hour from now in either direction. The check is symmetric
+// so that hourly counts also reset if the clock steps back by more than an hour.
 func within(now time.Time, second uint32) bool {
 	passed := now.Unix() - int64(second)
 	return -hourSeconds < passed && passed < hourSeconds

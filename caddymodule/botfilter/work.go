@@ -23,8 +23,9 @@ const (
 	payloadMax     = 4096
 )
 
-// work is an ALTCHA version 2 challenge: find the counter for which PBKDF2 of the nonce and the counter starts with
-// keyPrefix. It omits the optional signature, because CheckWork recomputes the challenge.
+// work is a proof-of-work challenge in the ALTCHA version 2 format. The client must find a counter such that the PBKDF2
+// hash of nonce and counter starts with keyPrefix. The format's optional signature is omitted, because CheckWork
+// recomputes the challenge.
 type work struct {
 	Parameters workParameters `json:"parameters"`
 

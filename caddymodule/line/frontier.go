@@ -9,7 +9,8 @@ import (
 	"ticketrush/room"
 )
 
-// Frontier is the room's public frontier document, encoded for HTTP responses.
+// Frontier is the signed document that waiting visitors poll to learn how far the queue has advanced, encoded once for
+// all HTTP responses.
 type Frontier struct {
 	Body, Gzip []byte
 	Etag       string

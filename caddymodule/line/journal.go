@@ -18,8 +18,9 @@ import (
 	"ticketrush/room/host"
 )
 
-// Journal is a host.Store in Caddy's storage. It holds a snapshot, the batches since that snapshot, the lobby's list
-// and the transparency log. The caller must hold the room's storage lock.
+// Journal persists the state of a locally owned room in Caddy's storage, and implements host.Store. It holds a
+// snapshot, the batches of changes since that snapshot, the IDs of the lobby's visitors and the transparency log. The
+// caller must hold the room's storage lock.
 //
 //	waiting_room/‹room›/snapshot.json
 //	waiting_room/‹room›/log/‹batch›.json
@@ -38,7 +39,7 @@ type Journal struct {
 	ownerFile *os.File          // locked until this process exits; nil if unavailable
 }
 
-// entry is the stored form of a batch.
+// entry is one record of the journal: a batch of changes to the room's state, and the edition that it applies to.
 type entry struct {
 	room.Batch
 	Edition uint16 `json:"edition"`

@@ -35,7 +35,8 @@ func (*local) matches(config *RoomConfig) bool { return config.Stockd == nil }
 
 func (*local) isLocal() bool { return true }
 
-// minSyncInterval is short, because a local sync is cheap and admits the first visitor sooner.
+// minSyncInterval returns the minimum time between the edge's syncs with the owner. It is short, because an in-process
+// sync is cheap, and an earlier sync admits the first visitor sooner.
 func (*local) minSyncInterval() time.Duration { return 10 * time.Millisecond }
 
 func (l *local) configure(config RoomConfig, _ *zap.Logger) {
@@ -81,7 +82,8 @@ func (l *local) waitForMove() {
 	}
 }
 
-// finishMove unblocks waitForMove, unless another storage change has cancelled the given context.
+// finishMove signals to waitForMove that the room's move to a new Caddy storage is over. It does nothing if a later
+// storage change has cancelled the serving context.
 func (l *local) finishMove(serving context.Context) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -39,7 +39,8 @@ type localState struct {
 	Unreported []room.LocalSwitch `json:"unreported,omitempty"`
 }
 
-// useStorage loads the state from the first storage, and writes it to each later one.
+// useStorage sets the storage in which this edge's passthrough state is persisted. The first call loads the state from
+// it; later calls, on a configuration reload, write the current state to it.
 func (m *localMode) useStorage(storage certmagic.Storage, edge, name string) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()

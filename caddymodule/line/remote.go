@@ -51,7 +51,8 @@ func (r *remote) owner() host.Owner { return r }
 
 func (*remote) isLocal() bool { return false }
 
-// minSyncInterval limits extra syncs, so that they do not cost the owner a commit per visitor.
+// minSyncInterval returns the minimum time between the edge's syncs with stockd. It coalesces the syncs that visitors
+// trigger, so that they do not cost the owner a commit per visitor.
 func (*remote) minSyncInterval() time.Duration { return 100 * time.Millisecond }
 
 func (r *remote) configure(config RoomConfig, log *zap.Logger) {

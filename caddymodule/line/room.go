@@ -75,7 +75,7 @@ type servedFrontier struct {
 	polled atomic.Bool // since the last sync
 }
 
-// Load returns the document for a visitor.
+// Load returns the frontier document, and records that a visitor has polled it.
 func (s *servedFrontier) Load() *Frontier {
 	if !s.polled.Load() {
 		s.polled.Store(true)

@@ -30,7 +30,7 @@ const (
 // ErrOldOwner means that the room's owner runs a version without direct admission, refresh and delayed release.
 var ErrOldOwner = errors.New("the room's owner runs an older version of stockd")
 
-// sessions is the state of a Room's calls to a host.SessionOwner.
+// sessions limits and coalesces a Room's calls to its owner to admit visitors without queueing and to refresh passes.
 type sessions struct {
 	admitting, refreshing chan struct{} // semaphores
 	cookieUntil           atomic.Pointer[time.Time]
@@ -66,7 +66,8 @@ func (k *Room) sessionOwner() (host.SessionOwner, error) {
 	return nil, ErrOldOwner
 }
 
-// Admit requests a direct admission; see room.Room.Admit. While the room has a queue it does not call the owner.
+// Admit asks the owner to admit a visitor without queueing; see room.Room.Admit. While the room has a queue, it returns
+// room.OutcomeQueue without making that call.
 func (k *Room) Admit(ctx context.Context, entry room.Entry) (room.Entered, error) {
 	ctx, cancel := context.WithTimeout(ctx, sessionTimeout)
 	defer cancel()
@@ -209,8 +210,9 @@ func (k *Room) callRefresh(p PassRefresh) (room.Session, error) {
 	return grant.Session, err
 }
 
-// Release ends a visitor's session after room.ReleaseLinger. An owner of an older version ends it immediately, and
-// reports no deadline for reloading the last page.
+// Release frees a visitor's slot. The pass stays valid for room.ReleaseLinger, so that the last page can load its
+// assets. An owner of an older version invalidates the pass immediately, and reports no deadline for reloading that
+// page.
 func (k *Room) Release(ctx context.Context, tid room.Tid) (released room.Released, err error) {
 	ctx, cancel := context.WithTimeout(ctx, sessionTimeout)
 	defer cancel()

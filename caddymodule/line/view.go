@@ -84,8 +84,8 @@ func (k *Room) Settled(tid room.Tid) bool {
 	return k.edge.Settled(tid)
 }
 
-// Settle counts a place in the queue; see room.Edge.Settle. For a lobby place, it blocks until the owner confirms that
-// the visitor is in the draw, or ctx is done.
+// Settle adds a place that has passed the bot filter to the queue; see room.Edge.Settle. For a lobby place, it blocks
+// until the owner confirms that the visitor is in the draw, or ctx is done.
 func (k *Room) Settle(ctx context.Context, tid room.Tid, rank uint64, slow bool) (p Place, err error) {
 	k.mu.Lock()
 	p.Rank, err = k.edge.Settle(time.Now(), tid, rank, slow)
@@ -189,7 +189,7 @@ func (k *Room) Checkpoint(ctx context.Context) ([]byte, error) {
 	return k.publicLog.currentCheckpoint(ctx, k.Owner())
 }
 
-// Tile returns a tile of the log, or a bundle of its entries.
+// Tile returns the file of the room's transparency log at path: a tile of Merkle tree hashes, or a bundle of entries.
 func (k *Room) Tile(ctx context.Context, path string) ([]byte, error) {
 	return k.publicLog.tile(ctx, k.Owner(), path)
 }

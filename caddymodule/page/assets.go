@@ -85,8 +85,8 @@ func versionOf(assets map[string]asset) string {
 // FileVersion returns the part of an asset's ETag that may be appended to its unversioned URL as `?v=`.
 func FileVersion(etag string) string { return etag[3:11] }
 
-// textName returns the name of the module with a language's messages. They are separate from the HTML so that they are
-// compressed only once.
+// textName returns the file name of the JavaScript module with a language's translated messages. The messages are
+// served separately from the HTML so that they are compressed only once.
 func textName(lang string) string { return "text." + lang + ".js" }
 
 // handoverTextName returns the name of the module with the messages that only handover.js uses. It is loaded on demand.
@@ -96,7 +96,8 @@ func isHandoverText(key string) bool {
 	return strings.HasPrefix(key, "hand_") || key == "h_code" || key == "p_code"
 }
 
-// documentOnly matches the message keys that no built-in script uses. Custom scripts still receive them.
+// documentOnly matches the keys of the translated messages that no built-in script uses, so that they can be left out
+// of the scripts' message module. They are kept if the operator supplies custom scripts.
 var documentOnly = regexp.MustCompile(`^((auto|by|how|leave|valid)_.*|frame|late|options|honest|needs_js|progress|` +
 	`stock_left|lobby_count|reference|leave|check|enter|sound|notify|have|proof|verify|drawn|dir|group)$`)
 

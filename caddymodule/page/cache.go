@@ -19,8 +19,9 @@ const (
 	cachedReturnMax = 256
 )
 
-// cachedPage is a rendered page, split at the two per-visitor values: the first poll delay and the support reference.
-// The field named last is nil if the page has no reference.
+// cachedPage is a rendered waiting page that many visitors share. It is split where the two per-visitor values are
+// inserted: the delay before the first poll, and the reference code for support. Its last field is nil if the page
+// shows no reference code.
 type cachedPage struct {
 	before, after, last []byte
 	deflated            deflated

@@ -18,8 +18,8 @@ var deflaters = sync.Pool{New: func() any {
 	return w
 }}
 
-// deflated holds the two halves of a cachedPage, compressed separately so that an uncompressed block can be inserted
-// between them (RFC 1951, 3.2.4).
+// deflated lets a cachedPage be compressed once for all visitors. It holds the parts before and after the per-visitor
+// poll delay, compressed separately so that the delay can be inserted as an uncompressed block (RFC 1951, 3.2.4).
 type deflated struct {
 	once          sync.Once
 	before, after []byte

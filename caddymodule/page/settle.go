@@ -44,7 +44,8 @@ func (d *Data) settleSeconds() int {
 	return int(max(d.SettleWaitS+step-1, step) / step * step)
 }
 
-// setReason replaces the lead text if the place is delayed, requeued or in the slow lane.
+// setReason replaces the page's introductory sentence with an explanation if the bot filter delays the visitor, or the
+// visitor was requeued or is in the slow lane (the low-priority queue for suspected bots).
 func (v *view) setReason(l locale) {
 	if v.State == "signin" && v.TooNew {
 		v.Lead = l["too_new"]

@@ -18,12 +18,12 @@ const countsMax = 1024
 // supplyTTL is the age after which an event's availability is treated as unknown, rather than as zero.
 const supplyTTL = 60 * time.Second
 
-// shared keeps the process's cache across configuration reloads.
+// shared keeps the process-wide cache of availability responses across configuration reloads.
 var shared = caddy.NewUsagePool()
 
 const sharedKey = "counts"
 
-// SharedCounts returns the process's cache. The caller must call Release.
+// SharedCounts returns the process-wide cache of availability responses. The caller must call Release.
 func SharedCounts() (*Counts, error) {
 	value, _, err := shared.LoadOrNew(sharedKey, func() (caddy.Destructor, error) { return newCounts() })
 	if err != nil {
@@ -136,7 +136,7 @@ func (l *availability) add(section string, free, held int64) {
 	}
 }
 
-// releasedOneIn is the divisor that estimates how many held tickets will be released: held / releasedOneIn.
+// releasedOneIn estimates how many held tickets will go back on sale: one in this many, rounded up.
 const releasedOneIn = 10
 
 // recordAvailability updates an event's counts from the body of an availability response.

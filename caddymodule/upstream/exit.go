@@ -17,7 +17,7 @@ func Exiting() context.Context { return exiting }
 // Exit cancels the Exiting context, which closes all event streams.
 func Exit() { exit() }
 
-// stream is the body of an event stream.
+// stream wraps the body of a server-sent events response, so that it ends cleanly when Caddy exits.
 type stream struct {
 	io.ReadCloser
 	release func() bool

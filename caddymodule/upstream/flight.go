@@ -69,7 +69,8 @@ func (r *bufferedResponse) Write(b []byte) (int, error) {
 	return r.body.Write(b)
 }
 
-// shareable reports whether an uncacheable response would be the same for every caller.
+// shareable reports whether an uncacheable response may still be sent to all callers of a coalesced request: it is a
+// 404, 410 or 5xx and sets no cookie.
 func (r *bufferedResponse) shareable() bool {
 	return r.header.Get("Set-Cookie") == "" && (r.status == http.StatusNotFound || r.status == http.StatusGone ||
 		r.status >= 500)

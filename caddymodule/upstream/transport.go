@@ -93,8 +93,9 @@ func (n StockdNodes) resolve() (c client.Config, err error) {
 	return c, nil
 }
 
-// RoundTrip forwards the request with the client IP that Caddy has determined, including behind trusted proxies. It
-// removes X-Wr-Tid unless a room has handled the request.
+// RoundTrip forwards the request to stockd with the client IP that Caddy has determined, including behind trusted
+// proxies. Unless a room has handled the request, it removes the visitor ID header X-Wr-Tid, which the client could
+// have forged.
 func (t *Transport) RoundTrip(r *http.Request) (*http.Response, error) {
 	r = r.Clone(r.Context())
 	if ip, ok := caddyhttp.GetVar(r.Context(), caddyhttp.ClientIPVarKey).(string); ok && ip != "" {

@@ -8,7 +8,8 @@ import (
 	"ticketrush/stockd/chart"
 )
 
-// Lengths are in metres. The origin is the centre of the floor, and y increases away from the stage.
+// Scale and spacing of the arena's seating chart. Lengths are in metres. The origin is the centre of the floor, and y
+// increases away from the stage.
 const (
 	unitsPerMetre = 10
 	margin        = 4.0  // around the venue
@@ -17,7 +18,7 @@ const (
 	stair         = 1.0  // inside a section
 )
 
-// ring is one tier of the bowl.
+// ring describes one tier of the seating that surrounds the arena's floor (the bowl).
 type ring struct {
 	prefix   string
 	name     string

@@ -39,8 +39,8 @@ func (e edge) pieces() []piece {
 	}
 }
 
-// piece is a straight side or a corner. A side (turn == 0) starts at (x, y) in the direction heading. A corner is an
-// arc around (x, y) that starts at the angle heading.
+// piece is one part of the floor's outline: a straight side or a rounded corner. A side (turn == 0) starts at (x, y)
+// and runs at the angle in the heading field. A corner is an arc around (x, y) that starts at that angle.
 type piece struct{ x, y, heading, length, turn float64 }
 
 // size returns the length of the piece's parallel curve at offset from the edge.

@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// Allocation is a named share of an event's stock.
+// Allocation is a part of an event's inventory with its own rule for who can buy it, such as seats kept for the press.
 type Allocation struct {
 	Name, Access               string
 	Capacity, Free, Held, Sold int
@@ -34,7 +34,7 @@ type MoveRequest struct {
 	Reason     string    `json:"reason,omitzero"`
 }
 
-// Move is a move between allocations, or a change of an area's capacity.
+// Move records a transfer of inventory between allocations, or a change of an area's capacity.
 type Move struct {
 	ID, State, What, At, Person, Reason string
 	Moved                               int

@@ -7,7 +7,8 @@ import (
 	"time"
 )
 
-// CodeTerms describes what each sale code of a batch grants.
+// CodeTerms describes what each code in a batch of sale (promo) codes grants, such as presale access or a discount, and
+// the limits on its use.
 type CodeTerms struct {
 	Uses        *int      `json:"uses,omitempty"` // tickets per code; nil means 1, and 0 means unlimited
 	PerBuyer    int       `json:"per_buyer,omitempty"`

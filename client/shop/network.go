@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// Network returns a transport whose source address is in the n-th /24 of 127.0.0.0/8, for n up to 65,000. A local
-// server sees each n as a different network. The transport cannot reach other machines.
+// Network returns a transport for simulating visitors from different IP networks against a local server. Its source
+// address is in the n-th /24 of 127.0.0.0/8, for n up to 65,000, so it cannot reach other machines.
 func Network(n, connections int) *http.Transport { return Host(n, 0, connections) }
 
 // Host is like Network, but the host parameter selects one of the network's 254 addresses. Network passes 0.

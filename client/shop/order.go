@@ -152,7 +152,8 @@ func (c *Client) RecordRefundPayment(ctx context.Context, order, refund, referen
 		map[string]string{"reference": reference})
 }
 
-// AnswerOffer accepts the replacement seats that were offered for a late payment, or declines them for a refund.
+// AnswerOffer responds to the replacement seats that a buyer is offered when a payment arrives too late for the
+// original seats. It accepts them or, if accept is false, declines them for a refund.
 func (c *Client) AnswerOffer(ctx context.Context, o Order, accept bool) error {
 	_, err := post[Order](ctx, c, "/v1/orders/"+o.ID+"/offer", orderToken(o.Token), map[string]bool{"accept": accept})
 	return err

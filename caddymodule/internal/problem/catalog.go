@@ -2,7 +2,7 @@ package problem
 
 import "net/http"
 
-// Entry is one row of the Catalog.
+// Entry documents one error response of the edge: its problem document, and when it is sent.
 type Entry struct {
 	Document
 	When string // the condition under which the edge sends the document
@@ -18,7 +18,7 @@ func define(when string, d Document) Document {
 	return d
 }
 
-// The entries of the Catalog.
+// The problem documents (RFC 9457) with which the edge rejects requests. Each is listed in the Catalog.
 var (
 	AccessCode = define("The access code is wrong, revoked or used up.", Document{
 		Type: "/problems/access-code", Status: http.StatusForbidden,

@@ -56,7 +56,8 @@ func InDomain(host, domain string) bool {
 	return host == domain || strings.HasSuffix(host, "."+domain)
 }
 
-// IsForwardedByUntrusted reports whether the request names a client address that Caddy ignores.
+// IsForwardedByUntrusted reports whether r has an X-Forwarded-For, X-Real-Ip or Forwarded header that Caddy ignores,
+// because the sender is not in trusted_proxies.
 func IsForwardedByUntrusted(r *http.Request) bool {
 	if r.Header["X-Forwarded-For"] == nil && r.Header["X-Real-Ip"] == nil && r.Header["Forwarded"] == nil {
 		return false
