@@ -15,22 +15,23 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// ErrNotAdopted means that a ticket or payment conflicts with the ledger, which is left unchanged. The wrapping error
-// gives the reason.
+// ErrNotAdopted means that a lost ticket or payment cannot be written back (adopted) because it conflicts with the
+// ledger, which is left unchanged. The wrapping error gives the reason.
 var ErrNotAdopted = errors.New("not adopted")
 
 func notAdopted(format string, args ...any) error {
 	return fmt.Errorf("%w: %s", ErrNotAdopted, fmt.Sprintf(format, args...))
 }
 
-// LostTicket is a ticket whose signature the caller has verified.
+// LostTicket is a buyer's ticket to write back into the ledger after a data loss. The caller must have verified its
+// signature.
 type LostTicket struct {
 	NewTicket
 	Event uuid.UUID
 	Type  int16
 }
 
-// LostSale is an order and the successful payment for it.
+// LostSale is an order and its successful payment, to be written back into the ledger after a data loss.
 type LostSale struct {
 	Event    uuid.UUID
 	Lines    []stock.OrderLine // sorted by seat; nil if the ledger has the payment
@@ -79,7 +80,8 @@ func (a *Adopter) Present(t LostTicket) {
 	a.presented[key] = append(a.presented[key], t)
 }
 
-// Finish closes the adopter's connection. If stock may have changed, it ends all sessions, so that the nodes reload it.
+// Finish closes the adopter's connection. If stock may have changed, it ends the sessions (leases) of all nodes, which
+// makes them reload their stock.
 func (a *Adopter) Finish(ctx context.Context) error {
 	if a.writer != nil {
 		_ = a.writer.pool.Close() // every transaction has ended
@@ -221,9 +223,10 @@ func (a *adoption) adoptTicket(ctx context.Context, t LostTicket) (Adopted, erro
 	return result, err
 }
 
-// resolveTicket finds the order from which the ticket's ID was derived, and ends the quarantine of the ticket's seat
-// for that order. It reports whether it found the order. The ID of a transferred or renamed ticket is not derived from
-// an order; if the guess parameter is true, such a ticket matches when its seat is quarantined for exactly one order.
+// resolveTicket looks for a lost ticket's order among those for which its seat is quarantined (kept off sale after a
+// data loss). It ends that quarantine and reports whether it found one. An order matches if the ticket's ID was derived
+// from it, which is not so for a transferred or renamed ticket. If the guess parameter is true, the order also matches
+// when it is the only candidate.
 func (a *adoption) resolveTicket(ctx context.Context, t LostTicket, guess bool) (bool, error) {
 	rows, err := a.q.QuarantineOfSeat(ctx, a.event.ID, t.Seat)
 	if err != nil {

@@ -13,8 +13,8 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// adoptSale advances an order from whichever state survived the loss to the state issued, or to the state paid if its
-// payment is not captured. If a ticket is given, it is used as the ticket for its seat.
+// adoptSale writes a lost sale back into the ledger. It advances the order from whichever state survived the data loss
+// to "issued", or to "paid" if its payment is not captured. A non-nil ticket is reused as the ticket for its seat.
 func (a *adoption) adoptSale(ctx context.Context, sale *LostSale, ticket *LostTicket) (Adopted, error) {
 	order, err := a.mergeWithLedger(ctx, sale)
 	if err != nil {
@@ -133,8 +133,9 @@ func (a *adoption) mergeWithLedger(ctx context.Context, sale *LostSale) (Order, 
 	return order, nil
 }
 
-// pay frees the sale's seats, pins them under a new hold, and marks the order as paid. It returns the placeholder
-// orders that it took seats from, and sets order.Segment to the segment of the new hold.
+// pay frees the sale's seats, pins them under a new hold, and marks the order as paid. It sets order.Segment to the
+// segment of the new hold. It returns, by seat, the placeholder orders that it replaced, which were created for tickets
+// recovered before their payment.
 func (a *adoption) pay(ctx context.Context, sale *LostSale, order *Order,
 	evidence []db.QuarantineOfOrderRow) (map[stock.SeatID]uuid.UUID, error) {
 	p := &sale.Payment
@@ -182,8 +183,8 @@ func (a *adoption) pay(ctx context.Context, sale *LostSale, order *Order,
 	return placeholders, err
 }
 
-// freeSeats makes the sale's seats available. It ends unpaid holds, and the placeholder orders of the sale's own
-// tickets. It returns those placeholders by seat.
+// freeSeats makes the sale's seats available. It ends unpaid holds, and any placeholder order that was created when one
+// of the sale's tickets was recovered before its payment. It returns those placeholder orders by seat.
 func (a *adoption) freeSeats(ctx context.Context, sale *LostSale,
 	evidence []db.QuarantineOfOrderRow) (map[stock.SeatID]uuid.UUID, error) {
 	p := &sale.Payment

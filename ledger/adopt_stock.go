@@ -50,8 +50,8 @@ func (a *adoption) flush(ctx context.Context, op stock.Op) error {
 	return err
 }
 
-// moveSeats flushes op once for each segment of the seats, which are sorted. Hold, generation, order and attempt
-// default to those of the seats.
+// moveSeats changes the state of the seats, which must be sorted, by flushing op once per segment. If op has no hold or
+// no order, it uses that of the segment's first seat, with its generation or payment attempt.
 func (a *adoption) moveSeats(ctx context.Context, op stock.Op, seats []db.LedgerSeat, to stock.State) error {
 	for _, group := range bySegment(seats) {
 		op, first := op, &group[0]
@@ -180,9 +180,9 @@ func (a *adoption) holdSeats(ctx context.Context, lines []stock.OrderLine) (hold
 	return hold, wide, err
 }
 
-// reserveCapacity finds capacity for units of one area segment. It tries the segment's own capacity, then transfers
-// from the area's other segments, and then a named allocation, which it assigns to the units. It does nothing for
-// numbered seats.
+// reserveCapacity finds capacity for recovered units of one area segment. It tries the segment's own capacity, then
+// transfers from the area's other segments. As a last resort it assigns the units to a non-public allocation, such as
+// the press's share. It does nothing for numbered seats.
 func (a *adoption) reserveCapacity(ctx context.Context, units []db.LedgerSeat) error {
 	segment := a.segments[units[0].Segment]
 	need := int32(0)

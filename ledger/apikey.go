@@ -47,8 +47,8 @@ func (l *DB) APIKeyInsert(ctx context.Context, k APIKey, key string) error {
 }
 
 // keyHashes returns the two hashes under which an API key may be stored. A key with an organiser or an expiry uses the
-// restricted hash, so that older nodes, which would ignore the restriction, do not find it. The input of the restricted
-// hash contains a NUL byte, so a request cannot pass that input off as an unrestricted key.
+// restricted hash, so that older nodes, which would ignore the restriction, do not find it. That hash covers a prefix
+// and the key. The prefix contains a NUL byte, so a client cannot send the prefixed key to bypass the restriction.
 func keyHashes(key string) (unrestricted, restricted []byte) {
 	a, b := sha256.Sum256([]byte(key)), sha256.Sum256([]byte("limited\x00"+key))
 	return a[:], b[:]

@@ -78,9 +78,9 @@ func (l *DB) DeskSell(ctx context.Context, sale *DeskSale, now time.Time) error 
 	})
 }
 
-// PaymentsWithhold starts the first payment attempt of each order, and stores its free payment as voided until DeskSell
-// completes the sale. This guards against a crash in between: workers would complete a free order that has no payment,
-// but they let an order with a voided payment expire. If it returns ErrNotPaid, no attempt was started.
+// PaymentsWithhold keeps free box office orders from completing before DeskSell commits their sale. It starts each
+// order's first payment attempt and stores the payment as voided. After a crash, workers let such an order expire,
+// whereas they would complete a free order that has no payment. If it returns ErrNotPaid, no attempt was started.
 func (l *DB) PaymentsWithhold(ctx context.Context, payments []Payment, until, now time.Time) error {
 	rows := paymentRows(payments, steps.PaymentVoided)
 	return l.inTx(ctx, func(tx *db.Queries) error {

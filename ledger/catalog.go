@@ -315,7 +315,8 @@ func (l *DB) EventsBeside(ctx context.Context, ids []int32, known func(id uuid.U
 	return events, nil
 }
 
-// firstExtraLimit is the first limit dimension that is stored in more_limits instead of a column of its own.
+// firstExtraLimit is the first kind of purchase limit (stock.Dimension) that is stored in the array column more_limits
+// instead of a column of its own.
 const firstExtraLimit = stock.DimensionDocument + 1
 
 func limitsOf(r db.EventListRow) (limits stock.Limits) {

@@ -37,7 +37,7 @@ type CodeBatch struct {
 	Used           int32 // number of tickets
 }
 
-// Code is a sale code with its terms and current usage.
+// Code is a sale code, which unlocks a benefit such as a presale or a discount, with its terms and current usage.
 type Code struct {
 	ID, Batch  uuid.UUID
 	Terms      CodeTerms

@@ -34,8 +34,8 @@ func parseConfig(dsn string) (pq.Config, error) {
 	return config.Clone(), nil
 }
 
-// poolOptions configures all connections except lanes. Lock waits and idle transactions time out, so that a hung owner
-// cannot block its successor's claim.
+// poolOptions configures all connections except the dedicated flush connections. Lock waits and idle transactions time
+// out, so that a hung owner cannot block another node from claiming its partitions.
 func poolOptions(config pq.Config, timeout time.Duration) pgconn.Options {
 	return pgconn.Options{Config: config, Timeout: timeout, Settings: map[string]string{
 		"lock_timeout":                        "2s",

@@ -20,7 +20,8 @@ type About struct {
 	DoorsBefore time.Duration // how long before the start the doors open; 0 if unknown
 }
 
-// FormerTerms holds the prices and the refund deadline that an event had before a change.
+// FormerTerms holds the prices and the refund deadline that an event had before a change. They still apply to holds
+// that were created before that change.
 type FormerTerms struct {
 	Tiers        []Tier
 	RefundsUntil time.Time
@@ -105,9 +106,9 @@ func (l *DB) EventChanges(ctx context.Context, event stock.EventID, after int32)
 	return changes, nil
 }
 
-// addFormerTerms loads the former terms of events. The caller has read the events' rows first and their prices
-// afterwards. If the prices changed between those two reads, addFormerTerms restores the prices that match the row's
-// version.
+// addFormerTerms loads the earlier prices and refund deadlines of events. It also repairs a race: the caller reads an
+// event's row before its prices, so the prices may be newer. If so, addFormerTerms replaces them with the prices that
+// match the row's version.
 func (l *DB) addFormerTerms(ctx context.Context, numbers []int32, of func(stock.EventID) *Event) error {
 	rows, err := l.FormerTermsList(ctx, numbers)
 	if err != nil {
@@ -127,7 +128,7 @@ func (l *DB) addFormerTerms(ctx context.Context, numbers []int32, of func(stock.
 	return nil
 }
 
-// HoldTerms returns the terms of a hold, even if the hold has ended.
+// HoldTerms returns the price list version and the discount that apply to a hold, even if the hold has ended.
 func (l *DB) HoldTerms(ctx context.Context, hold uuid.UUID) (stock.Terms, error) {
 	r, err := l.HoldGet(ctx, hold)
 	if err != nil {

@@ -44,9 +44,9 @@ func functionsPending(ctx context.Context, tx *sql.Tx, hash [32]byte) (bool, err
 	return !known, err
 }
 
-// applyFunctions installs this program's functions and reports whether it did. It does nothing if the ledger has
-// recorded their hash: the installed functions are then either the same, or those of a later version whose nodes need
-// them.
+// applyFunctions installs this program's SQL functions and reports whether it did. It does nothing if the ledger has
+// already recorded their hash. The installed functions are then either the same or newer, and must not be downgraded
+// while newer nodes use them.
 func applyFunctions(ctx context.Context, db *sql.DB) (bool, error) {
 	hash, text, err := functionSet()
 	if err != nil {

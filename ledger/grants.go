@@ -6,8 +6,8 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// GrantsUntaken returns up to limit capacity transfers that the receiving segment has not been credited with. The
-// result may be stale; the flush rejects a second credit.
+// GrantsUntaken returns up to limit unfinished capacity transfers between an area's segments: the source was debited,
+// but the target is not credited yet. The result may be stale, which is safe because a flush rejects a second credit.
 func (l *DB) GrantsUntaken(ctx context.Context, limit int32) ([]stock.Untaken, error) {
 	rows, err := l.Queries.GrantsUntaken(ctx, limit)
 	if err != nil {

@@ -10,7 +10,7 @@ import (
 // ErrKeysMismatch means that a node's secrets share no key with those of the nodes that used the ledger before.
 var ErrKeysMismatch = errors.New("the secrets do not match the ledger")
 
-// NodeKeys identifies the keys in a node's secrets file.
+// NodeKeys holds fingerprints of the keys in a node's secrets file, to detect a node started with the wrong secrets.
 type NodeKeys struct {
 	Marks [][]byte // a hash of 16 bytes for each key, the current one first
 	// Rotated is true if the file's original key was removed. Older nodes record only that key, so a ledger that only
@@ -60,11 +60,12 @@ func indexOfMark(marks [][]byte, mark []byte) int {
 	return slices.IndexFunc(marks, func(m []byte) bool { return bytes.Equal(m, mark) })
 }
 
-// LimitsKey selects the key that hashes accounts and documents for purchase limits, and returns its index in marks. The
-// marks parameter holds a 16-byte fingerprint of each of the node's keys, current key first.
+// LimitsKey selects the key that hashes accounts and identity documents for purchase limits, and returns its index in
+// marks. The marks parameter holds a 16-byte fingerprint of each of the node's keys, current key first.
 //
-// The first key ever presented stays in use. If the node no longer has that key, the current key replaces it, and the
-// reset result reports that all purchase counts restart from zero.
+// The first key that the ledger recorded stays in use across key rotations, so that purchase counts remain valid. If
+// the node no longer has that key, the current key replaces it, and the reset result reports that all purchase counts
+// restart from zero.
 func (l *DB) LimitsKey(ctx context.Context, marks [][]byte) (key int, reset bool, err error) {
 	if err := l.LimitsKeyInsert(ctx, marks[0]); err != nil {
 		return 0, false, err

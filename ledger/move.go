@@ -13,7 +13,7 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// States of an allocation move.
+// States of a Move, which transfers inventory between an event's allocations or changes its capacity.
 const (
 	MovePlanned   = "planned"
 	MoveRunning   = "running"
@@ -21,7 +21,7 @@ const (
 	MoveCancelled = "cancelled"
 )
 
-// Move is the status of an allocation move.
+// Move tracks the progress of a request to transfer inventory between an event's allocations, or to change capacity.
 type Move struct {
 	ID      uuid.UUID
 	State   string

@@ -108,7 +108,8 @@ func (l *DB) checkServer(ctx context.Context, options Options) error {
 	return err
 }
 
-// Connections returns the group of all connections: the pool, the probe, the lanes and the listener.
+// Connections returns the group that tracks all of the ledger's Postgres connections and resets them together after a
+// failure. It includes the pool and the dedicated connections for Probe, flushes and LISTEN.
 func (l *DB) Connections() *pgconn.Group { return l.group }
 
 // SQL returns the connection pool, for reports and tests.

@@ -12,7 +12,7 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// The ledger returns orders in the types of package steps.
+// Aliases for the order types of package steps, in which the ledger returns orders.
 type (
 	Order   = steps.Order
 	Line    = steps.Line

@@ -26,7 +26,8 @@ type PaymentFact struct {
 	Body     []byte // raw webhook body, kept for Retention.Webhooks; its hash is kept forever
 }
 
-// verdictDuplicate is added to the verdict code of an event that was already applied.
+// verdictDuplicate is a flag in the result codes of ledger.payment_take. It marks a payment event that was already
+// applied.
 const verdictDuplicate = 32
 
 // FactVerdict is the result of applying a PaymentFact.

@@ -22,8 +22,8 @@ func (l *DB) SandboxInsert(ctx context.Context, p SandboxPayment) error {
 	})
 }
 
-// SandboxNote is an outbox message that commits together with a change to a sandbox payment. Payload is encoded as
-// JSON.
+// SandboxNote is an outbox message, such as a simulated webhook, that commits together with a change to a payment at
+// the built-in test provider. Payload is encoded as JSON.
 type SandboxNote struct {
 	Dedup, Topic string
 	Payload      any

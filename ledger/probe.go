@@ -16,8 +16,8 @@ import (
 	"ticketrush/stockd/owner"
 )
 
-// Probe maintains a node's session and checks the ledger for lost commits. It uses a dedicated connection, which stays
-// available while the others are blocked after a reconnect.
+// Probe maintains a node's session (its lease) and checks the ledger for lost commits. It uses a dedicated connection,
+// because after a reconnect all other connections are blocked until that check is complete.
 type Probe struct {
 	queries *db.Queries
 	run     uuid.NullUUID
@@ -35,8 +35,9 @@ func (p Probe) OpenSession(ctx context.Context, node, apiAddr, internalAddr stri
 	return witness.Session{ID: id, Run: p.run.UUID}, err
 }
 
-// RenewSession writes the session's row, and extends the session to ttl from now if it is still alive. It returns the
-// zero Session, and writes nothing, if the row is missing or has lost the last acknowledged renewal.
+// RenewSession renews a node's lease for ttl from now. If the session has expired, it still writes the row but does not
+// extend it. It returns the zero Session, and writes nothing, if the ledger has lost the row or the last acknowledged
+// renewal, which the last parameter identifies.
 func (p Probe) RenewSession(ctx context.Context, last witness.Session,
 	ttl time.Duration) (renewed witness.Session, alive bool, err error) {
 	row, err := p.queries.SessionRenew(ctx, ttl.Milliseconds(), last.ID, p.run, last.Renewals)
@@ -95,8 +96,8 @@ func (p Probe) Read(ctx context.Context, marks []witness.Marks) (*Snapshot, erro
 	return s, err
 }
 
-// Halt halts sales, unless they are already halted or the ledger's generation is newer than that of s. It updates s
-// with the result.
+// Halt halts sales, unless they are already halted or the operator has completed a recovery since s was read (the
+// ledger's generation is newer). It updates s with the result.
 func (p Probe) Halt(ctx context.Context, s *Snapshot, reason string) error {
 	if err := p.queries.HaltBegin(ctx, reason, s.Generation); err != nil {
 		return err
@@ -109,9 +110,9 @@ func (p Probe) Halt(ctx context.Context, s *Snapshot, reason string) error {
 	return nil
 }
 
-// RecordServer records that Postgres has restarted or failed over. It also selects the witnesses, that is, the sessions
-// whose nodes may know of lost commits: all that expire within the given window of the newest session. Call it before
-// writing a session row on the new server.
+// RecordServer records that Postgres has restarted or failed over. It also selects the witnesses: the node sessions
+// whose processes may know of lost commits. A session qualifies if its expiry is within window of the newest session's.
+// Call it before writing a session row on the new server.
 func (p Probe) RecordServer(ctx context.Context, server, timeline string, window time.Duration) error {
 	return p.queries.ServerRecord(ctx, server, window.Milliseconds(), timeline)
 }

@@ -10,13 +10,16 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// ErrNotUnmatched means that a reference does not identify an unmatched payment that is awaiting its refund.
+// ErrNotUnmatched means that a provider reference does not identify an unmatched payment: one that has no order in the
+// ledger and is awaiting its refund.
 var ErrNotUnmatched = errors.New("not an unmatched payment")
 
-// QuarantinedSeat is a seat or area unit that is withheld from sale, with the order that a node reported for it.
+// QuarantinedSeat is a seat or area unit that is kept off sale after a data loss because it may have been sold. It
+// includes the order that a node reported for it.
 type QuarantinedSeat = db.QuarantineListRow
 
-// loadQuarantine adds the quarantined seats to the segments that keep them off sale.
+// loadQuarantine adds to each loaded segment its quarantined seats, which stay off sale because their sale may have
+// been lost.
 func (l *DB) loadQuarantine(ctx context.Context, events []int32, index map[segmentKey]*owner.StoredSegment) error {
 	rows, err := l.QuarantineOfEvents(ctx, events)
 	for _, r := range rows {
@@ -57,7 +60,8 @@ func (l *DB) ReleaseQuarantined(ctx context.Context, actor string, seats []Quara
 	})
 }
 
-// ResumeRefunds resumes the refunds of unmatched payments. It returns false if they were not paused.
+// ResumeRefunds resumes the automatic refunds of payments that match no order, which are paused after a data loss. It
+// returns false if they were not paused.
 //
 // Errors: ErrNotOwner, ErrHalted.
 func (l *DB) ResumeRefunds(ctx context.Context, actor string) (resumed bool, err error) {
@@ -71,8 +75,8 @@ func (l *DB) ResumeRefunds(ctx context.Context, actor string) (resumed bool, err
 	return resumed, err
 }
 
-// ApproveRefunds lets the nodes refund unmatched payments although their buyers may hold tickets. If a reference is not
-// that of an unmatched payment, it approves none.
+// ApproveRefunds lets the nodes refund the given payments, which match no order, even though their buyers may hold
+// tickets from a lost sale. If any reference is not that of such a payment, it approves none.
 //
 // Errors: ErrNotOwner, ErrHalted, ErrNotUnmatched.
 func (l *DB) ApproveRefunds(ctx context.Context, actor string, refs []string) error {

@@ -23,7 +23,7 @@ type Standing struct {
 	Settle  *Settle `json:"settle"`
 }
 
-// Settle lists the ways to pass the bot filter: waiting, a proof of work, or signing in.
+// Settle lists the ways in which a visitor can pass a room's bot filter: waiting, a proof of work, or signing in.
 type Settle struct {
 	WaitS  int64           `json:"wait_s"`
 	Work   json.RawMessage `json:"work"`
@@ -112,7 +112,7 @@ func (c *Client) Leave(ctx context.Context, room string) error {
 	return err
 }
 
-// Frontier is a subset of a room's public frontier document.
+// Frontier is a subset of a room's public status document, which reports the queue's progress to waiting pages.
 type Frontier struct {
 	Rate      float64 `json:"rate"`
 	Inside    int     `json:"inside"`

@@ -38,7 +38,8 @@ type seatKey struct {
 
 func (e *Entry) key() seatKey { return seatKey{e.Event, e.Seat} }
 
-// Memory holds one entry per seat. It is safe for concurrent use. The zero value is empty and has no peers.
+// Memory detects duplicate ticket scans even if Postgres loses a check-in. It keeps each seat's first check-in in
+// memory and shares it with the other nodes. It is safe for concurrent use. The zero value is empty and shares nothing.
 type Memory struct {
 	// Share calls Add on every reachable peer and returns the results.
 	Share func(context.Context, []Entry) [][]Entry

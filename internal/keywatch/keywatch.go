@@ -28,7 +28,8 @@ type Problem struct {
 	Since time.Time
 }
 
-// Watcher keeps the keys of one account.Verifier up to date.
+// Watcher supports key rotation for account tokens: it reloads the keys of one account.Verifier when their JWK set file
+// changes.
 type Watcher struct {
 	verifier *account.Verifier
 	read     func() ([]byte, error)

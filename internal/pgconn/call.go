@@ -143,7 +143,8 @@ func (c *conn) expire() {
 	}
 }
 
-// failGroup resets the group after an unexpected failure of this connection.
+// failGroup handles an unexpected failure of this connection. The server may have failed over, so it closes all
+// connections of the Group, unless they were already reset since this one was opened.
 func (c *conn) failGroup(cause error) {
 	cause = fmt.Errorf("a connection to Postgres broke: %w", cause)
 	c.socket.abort(cause)

@@ -40,7 +40,7 @@ const (
 	knownServerWait = time.Second
 )
 
-// dialsMax limits how often one Connect starts over because the group was reset.
+// dialsMax limits how often one Connect starts over because Group.Reset or a failure closed all connections meanwhile.
 const dialsMax = 3
 
 // connector implements driver.Connector for one pool.

@@ -24,7 +24,7 @@ var (
 	errClosed      = errors.New("the connection was closed")
 )
 
-// confirmationWait is the longest time that a call waits for Confirm.
+// confirmationWait is the longest time that a call waits for Group.Confirm to allow connections again after a reset.
 const confirmationWait = 2 * time.Second
 
 func unavailable(cause error) error { return fmt.Errorf("%w: %w", ErrUnavailable, cause) }
@@ -37,14 +37,16 @@ type Server struct {
 
 func (s Server) String() string { return fmt.Sprintf("%q (started %s)", s.Timeline, s.Started) }
 
-// State is a snapshot of a Group.
+// State is a snapshot of a Group: its epoch (a counter that each reset increments), whether all pools may connect in
+// that epoch, and the server that they use.
 type State struct {
 	Epoch     uint64
 	Confirmed bool
 	Server    Server // zero until the epoch's first connection
 }
 
-// Group is the set of all connections to one ledger. It is safe for concurrent use.
+// Group keeps all connections to one ledger on the same Postgres primary across failovers. When one connection breaks,
+// the group resets: it closes them all and starts a new epoch. It is safe for concurrent use.
 type Group struct {
 	state atomic.Pointer[State] // written under mu
 	grace time.Duration         // cancelGrace, except in tests
@@ -59,7 +61,8 @@ type Group struct {
 	endEpoch    context.CancelFunc
 }
 
-// NewGroup returns a group without connections. Its epochs count as confirmed until RequireConfirmation is called.
+// NewGroup returns a group without connections. Its pools reconnect after a reset without waiting for Confirm, until
+// RequireConfirmation is called.
 func NewGroup() *Group {
 	g := &Group{grace: cancelGrace, changed: make(chan struct{}), sockets: map[*socket]struct{}{}}
 	g.epoch, g.endEpoch = context.WithCancel(context.Background())
@@ -85,8 +88,8 @@ func (g *Group) Cause() error {
 	return g.cause
 }
 
-// RequireConfirmation resets the group and makes every new epoch start unconfirmed. Until Confirm is called for an
-// epoch, only pools with Options.Probe can connect.
+// RequireConfirmation lets the caller check the server for lost commits before normal work resumes. It resets the
+// group. After this and every later reset, only pools with Options.Probe can connect until Confirm is called.
 func (g *Group) RequireConfirmation() {
 	g.mu.Lock()
 	defer g.mu.Unlock()

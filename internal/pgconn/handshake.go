@@ -34,8 +34,8 @@ const describeSession = `SELECT pg_is_in_recovery(), current_setting('transactio
 	set_config('tcp_keepalives_idle', '15', false), set_config('tcp_keepalives_interval', '5', false),
 	set_config('tcp_keepalives_count', '3', false)`
 
-// selectTimeline is the query behind ledger.server_identity(). It is repeated here because that function does not exist
-// before the first migration.
+// selectTimeline reads the server's system identifier and WAL timeline, which reveal a failover. It repeats the SQL
+// function ledger.server_identity(), which does not exist before the first migration.
 const selectTimeline = `SELECT system_identifier || '/' || substr(pg_walfile_name(pg_current_wal_lsn()), 1, 8)
 	FROM pg_control_system()`
 
@@ -43,7 +43,8 @@ const selectTimeline = `SELECT system_identifier || '/' || substr(pg_walfile_nam
 // a standby. Servers on some operating systems reject it.
 const watchClient = `SELECT set_config('client_connection_check_interval', '1s', false)`
 
-// standbyPoll is how often the probe checks whether a commit that timed out is still waiting for a standby.
+// standbyPoll is how often a pool with Options.Probe checks whether its timed-out commit is still waiting for a
+// synchronous standby.
 const standbyPoll = 50 * time.Millisecond
 
 // connectHost connects to one host and checks that it is a primary.
@@ -126,8 +127,8 @@ func (c *connector) describe(conn *conn) error {
 	return nil
 }
 
-// awaitAbandoned blocks while the probe's last timed-out commit is still waiting for a standby. No other commit could
-// succeed during that time, and each attempt would occupy another of the server's connections.
+// awaitAbandoned blocks while the last timed-out commit of a pool with Options.Probe is still waiting for a synchronous
+// standby. No other commit could succeed during that time, and each attempt would occupy another server connection.
 func (c *connector) awaitAbandoned(ctx context.Context, conn *conn) error {
 	pid := c.abandoned.Load()
 	if pid == 0 {

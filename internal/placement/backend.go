@@ -31,7 +31,7 @@ type Owners interface {
 }
 
 // Availability reports the inventory as the owners last published it, which may lag behind the ledger. Each allocations
-// parameter is a mask, as in stock.Ask.
+// parameter is a bit mask of the allocations (named shares of the inventory) to include.
 type Availability interface {
 	// BestSegments returns the segments that appear able to serve ask, best first. The result must not be modified.
 	BestSegments(event stock.EventID, ask stock.Ask) []stock.SegmentNo

@@ -30,7 +30,8 @@ type Layout interface {
 	Seat(id stock.SeatID) (category int16, wheelchair bool)
 }
 
-// Segment describes a segment of numbered seats, or the primary segment of an area.
+// Segment describes a candidate for a hold: a segment of numbered seats, or a whole area. An area may be sharded over
+// several segments, and is represented by one of them, its primary segment.
 type Segment struct {
 	No         stock.SegmentNo
 	Area       bool
@@ -38,7 +39,8 @@ type Segment struct {
 	Categories uint64 // mask
 }
 
-// primaries iterates in order over the seated segments and the primary segment of each area.
+// primaries iterates in order over the segments of numbered seats and the areas. It yields a sharded area only once, as
+// the segment that represents it (its primary segment).
 func (ev *Event) primaries() iter.Seq[Segment] {
 	return func(yield func(Segment) bool) {
 		for i := range ev.NumSegments() {

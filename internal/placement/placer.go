@@ -98,7 +98,8 @@ func (at *attempt) placeInTurn(ctx context.Context, req Request) (Result, error)
 	return at.reportOutcome(ctx, &req, a), nil
 }
 
-// rejectedByLedger reports whether code is a rejection from a flush, which has already checked the idempotency key.
+// rejectedByLedger reports whether code is a rejection that comes from a flush. A flush checks the idempotency key
+// first, so the caller need not look up an earlier result.
 func rejectedByLedger(code stock.Code) bool {
 	return code == stock.CodeLimitReached || code == stock.CodeKeyReused
 }

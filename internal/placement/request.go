@@ -32,9 +32,9 @@ func (r *Request) Tickets() int {
 	return n
 }
 
-// SetParts makes r a request for the given parts, and sorts and retains the slice. A single part becomes a
-// single-segment request. The Ask.Nearest option is kept; in a multi-segment request it applies only to the parts that
-// name specific seats.
+// SetParts makes r a request for the given per-segment parts, and sorts and retains the slice. A single part becomes a
+// single-segment request. Ask.Nearest (substitute equivalent seats for taken ones) is kept; in a multi-segment request
+// it applies only to the parts that name specific seats.
 func (r *Request) SetParts(parts []Part) {
 	nearest := r.Ask.Nearest
 	if len(parts) == 1 {
@@ -112,7 +112,8 @@ type Caller struct {
 	Rank     uint64
 }
 
-// quotasFor returns the buyer's quotas followed by the document quotas of the given tickets.
+// quotasFor returns the purchase limit quotas for some of a request's tickets, given by index: first those that apply
+// to the buyer, then the quota of each ticket's identity document.
 func (c *Caller) quotasFor(tickets []int) (quotas []stock.Quota) {
 	var documents []stock.Quota
 	for _, q := range c.Quotas {

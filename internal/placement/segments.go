@@ -10,8 +10,9 @@ import (
 // maxTries is the maximum number of segments queried in one pass over the candidates.
 const maxTries = 16
 
-// hold tries to create the hold, without consulting the waitlist. Seats and parts that the request names go straight to
-// their owners. Otherwise it tries the candidate segments in order, and splits the party as a last resort.
+// hold tries to create the hold, without consulting the waitlist. If req names specific seats or per-segment parts, it
+// goes straight to their owners. Otherwise hold tries the candidate segments in order and, as a last resort, spreads
+// the seats over several segments.
 func (at *attempt) hold(ctx context.Context, req *Request) (stock.Answer, error) {
 	if len(req.Parts) > 0 {
 		return at.holdParts(ctx, req, req.Parts)

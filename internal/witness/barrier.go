@@ -8,19 +8,19 @@ import (
 	"github.com/google/uuid"
 )
 
-// MaxWait is how long a node waits for witnesses that do not respond.
+// MaxWait is how long a node that is checking the ledger for lost commits waits for other nodes to report theirs.
 const MaxWait = 3 * time.Second
 
-// Witness is a process that may know of commits that the ledger lacks: a gossip member, or the owner of a session that
-// was live when the server changed.
+// Witness is a node process that may know of commits that Postgres lost in a restart or failover. It is either a member
+// of the gossip cluster, or held a live session (a lease in the ledger) when the Postgres server changed.
 type Witness struct {
 	Node string
 	Addr string    // of its internal listener
 	Run  uuid.UUID // zero if unknown, which matches any process of the node
 }
 
-// Barrier tracks which witnesses have reported their commit marks (see [Marks]) since a node's database connections
-// were reset.
+// Barrier delays a node's check for lost commits after its database connections were reset. It tracks which other nodes
+// (witnesses) have yet to report their last acknowledged commits (see [Marks]).
 type Barrier struct {
 	waiting []Witness
 	ended   []Witness // runs whose node has restarted, so that they cannot respond
@@ -56,8 +56,9 @@ func (b *Barrier) Silent() string {
 	return strings.Join(names, ", ")
 }
 
-// HaltReason returns the reason to halt sales because witnesses have not responded, or "" if sales can continue. Only a
-// failover to an asynchronous standby is likely to have lost commits that no other node has seen.
+// HaltReason returns the reason to halt sales because some nodes have not reported their last commits, or "" if sales
+// can continue. Missing reports halt sales only after a failover to an asynchronous standby, because only then is an
+// undetected loss of commits likely.
 func (b *Barrier) HaltReason(timelineChanged, asynchronous bool) string {
 	if silent := b.Silent(); silent != "" && timelineChanged && asynchronous {
 		return "the ledger failed over to an asynchronous standby, and the last commits of node " + silent +

@@ -25,14 +25,16 @@ type Flush struct {
 	Digest string    `json:"digest"` // hexadecimal
 }
 
-// Session identifies a committed state of a session row.
+// Session identifies one committed renewal of a node's session (its lease in the ledger). If the ledger later shows
+// fewer renewals, it has lost commits.
 type Session struct {
 	ID       int64     `json:"id"`
 	Run      uuid.UUID `json:"run"`
 	Renewals int64     `json:"renewals"`
 }
 
-// Marks are the last commits that the ledger acknowledged to one run of a node, that is, to one process.
+// Marks (commit marks) identify the last commits that the ledger acknowledged to one node process, called a run. Nodes
+// compare them with the ledger after a failover or restart to detect lost commits.
 type Marks struct {
 	Node       string        `json:"node"`
 	Run        uuid.UUID     `json:"run"`
@@ -44,8 +46,8 @@ type Marks struct {
 	Halted     bool          `json:"halted"`  // the run has seen the halt in this generation
 }
 
-// Ledger is the part of the ledger's state that a set of commit marks refers to. Collect the marks first, and read the
-// ledger afterwards.
+// Ledger holds the database rows against which [Marks] are checked to detect lost commits. Collect the marks before
+// reading the rows, or a newer commit would appear to be lost.
 type Ledger struct {
 	ID         uuid.UUID
 	Generation int64

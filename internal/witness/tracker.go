@@ -7,8 +7,8 @@ import (
 	"github.com/google/uuid"
 )
 
-// Tracker holds the commit marks of one node process (a run), and the marks of other processes that it has not verified
-// yet. It is not safe for concurrent use.
+// Tracker collects the acknowledged commits (see [Marks]) that a node must find in the ledger to rule out data loss:
+// those of its own process, and the unverified ones of other processes. It is not safe for concurrent use.
 type Tracker struct {
 	own        Marks
 	unverified []Marks // at most one per run
@@ -52,8 +52,8 @@ func (t *Tracker) Receive(marks ...Marks) {
 // All) with the ledger, halted sales if one was missing, and then committed a write to its session row on the same
 // server.
 //
-// That write follows all checked commits in the write-ahead log, so its mark replaces their marks. This keeps the
-// commits of a dead peer covered.
+// That write follows all checked commits in the write-ahead log, so the ledger cannot lose one of them without losing
+// the write too. Its mark therefore replaces theirs, and reveals such a loss even after the other process has died.
 func (t *Tracker) RecordCheck(checked []Marks, ledger *Ledger, session Session) {
 	if t.own.Ledger != ledger.ID || t.own.Generation != ledger.Generation {
 		t.own.Ledger, t.own.Generation = ledger.ID, ledger.Generation

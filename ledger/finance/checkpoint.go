@@ -12,8 +12,9 @@ import (
 	"golang.org/x/mod/sumdb/tlog"
 )
 
-// Checkpoint is the signed statement about a closed business day, in the C2SP tlog-checkpoint format. It contains the
-// origin, size and root of the Merkle tree over all transfers of closed days, followed by extension lines.
+// Checkpoint is a signed transparency log head that makes later changes to a closed business day detectable. It uses
+// the C2SP tlog-checkpoint format: the origin, size and root of the Merkle tree over all transfers of closed days,
+// followed by extension lines.
 type Checkpoint struct {
 	Origin   string // the name of the closer's key
 	Size     int64

@@ -132,8 +132,8 @@ func (o CloseOptions) target(days []db.BusinessDaysRow, today time.Time, zone *t
 	return o.Day, nil
 }
 
-// closeAttempts limits the attempts to lock the postings. While the lock waits for transactions in flight, it blocks
-// new ones.
+// closeAttempts limits the attempts to lock the postings in order to close a business day. Each attempt times out after
+// a second, because new postings are blocked while it waits for transactions in flight.
 const closeAttempts = 20
 
 func (d *Service) closeDay(ctx context.Context, of, now time.Time) error {

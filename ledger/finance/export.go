@@ -67,7 +67,7 @@ func ExportKinds() []string {
 	return names
 }
 
-// plan is a validated export.
+// plan holds the validated options of an export: its kind, date range and locale.
 type plan struct {
 	kind       *exportKind
 	first, end time.Time

@@ -62,7 +62,8 @@ type overviewTable struct {
 	args             []any
 }
 
-// tables returns the tables of the overview. Most checks cover the whole ledger, so an organiser sees only two tables.
+// tables returns the tables of the finance page's overview. Most of them cover the whole ledger, so a service that is
+// restricted to one organiser returns only that organiser's balance and invoices.
 func (d *Service) tables() []overviewTable {
 	limit := []any{pageRows + 1}
 	series := overviewTable{"series", "Invoices", db.FinanceInvoiceSeries, []any{d.organiser, pageRows + 1}}
@@ -169,7 +170,8 @@ func (d *Service) Detail(ctx context.Context, of string) (tables []Table, err er
 	return tables, err
 }
 
-// leadTables returns the tables for one of Table.Leads: "order ID", "payment PROVIDER REF" or "series NAME".
+// leadTables returns the detail tables of the record that an overview row links to (see Table.Leads). The link has the
+// form "order ID", "payment PROVIDER REF" or "series NAME".
 func (d *Service) leadTables(ctx context.Context, tx *sql.Tx, of string) (tables []Table, err error) {
 	words := strings.SplitN(of, " ", 3)
 	var order uuid.UUID

@@ -74,7 +74,8 @@ func (d *Service) Publish(ctx context.Context, path string) (int, error) {
 	return len(closings) - len(published), errors.Join(f.Sync(), f.Close())
 }
 
-// ReadPublished parses a file of checkpoints. It skips a truncated line if the next line repeats it.
+// ReadPublished parses a file of checkpoints. It tolerates an interrupted write: a truncated line is skipped if it is
+// the last one, or if the next line contains the same checkpoint in full.
 func ReadPublished(text []byte) ([]Published, error) {
 	var all []Published
 	var torn []byte

@@ -19,7 +19,8 @@ import (
 // ErrRefundAssign is wrapped by the validation errors of AssignRefund.
 var ErrRefundAssign = errors.New("the refund was not assigned")
 
-// RefundElsewhere is a refund that was made at the provider, and has not been assigned to seats or a reason.
+// RefundElsewhere is a refund that was made directly at the payment provider, bypassing the shop. The operator has yet
+// to assign it to seats or a reason with AssignRefund.
 type RefundElsewhere struct {
 	Refund   string       `json:"refund"` // the provider's id, as re_1
 	Provider string       `json:"provider"`

@@ -21,7 +21,7 @@ var (
 	ErrSettlementProvider = errors.New("the file does not name its provider")
 )
 
-// SettlementFile is a provider's file to import.
+// SettlementFile is a payment provider's settlement report to import, so that the ledger can be reconciled with it.
 type SettlementFile struct {
 	Name     string
 	Source   table.Source
@@ -49,7 +49,7 @@ type Imported struct {
 	At   time.Time
 }
 
-// SettlementSum has the sums of the new lines of a category and currency, in minor units.
+// SettlementSum totals the newly imported settlement lines of one category and currency, in minor units.
 type SettlementSum struct {
 	Category, Currency string
 	N                  int64

@@ -258,7 +258,8 @@ func (r *settlementReader) payoutAmounts(row *table.Row, l *SettlementLine, net 
 	return true
 }
 
-// amount reads an amount. Reports may write two decimals whatever the currency.
+// amount parses a cell as an amount and returns it in minor units. It accepts a trailing ".00" in a currency without
+// decimals, because some providers always write two.
 func (r *settlementReader) amount(row *table.Row, name, currency string) (int64, bool) {
 	exponent, err := money.Exponent(currency)
 	text, ok := row.Amount(r.headings[name], exponent)

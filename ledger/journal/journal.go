@@ -9,9 +9,9 @@ import (
 	"github.com/google/uuid"
 )
 
-// The digest of a work (one partition's share of a batch) is computed before it is sent. It consists of a hash of the
-// whole work, followed by a hash of each operation's seat movements. A verifier can recompute the latter from
-// seat_movements, to prove that the journal holds the requested movements.
+// Sizes of the parts of a digest, which lets a verifier prove that the journal holds the requested seat movements. A
+// node computes one for each work (one partition's share of a batch) before sending it. It consists of a hash of the
+// whole work, then a hash of each operation's movements, which the verifier recomputes from seat_movements.
 const (
 	// WholeSumBytes is the length of the hash of the whole work.
 	WholeSumBytes = sha256.Size
@@ -26,7 +26,8 @@ const (
 	moveDomain  = "ticketrush/moves/v1"
 )
 
-// Movement holds the fields of a journal row that the sender of the batch determines.
+// Movement is one change of a seat's state, as it is hashed to verify the journal. It holds only the fields of the
+// journal row that the flushing node determines.
 type Movement struct {
 	Event    int32
 	Seat     int64

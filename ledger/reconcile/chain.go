@@ -9,8 +9,8 @@ import (
 	"ticketrush/ledger/journal"
 )
 
-// chain recomputes the hashes of a partition's batches in order, and checks that the journal has exactly the movements
-// of these batches.
+// chain verifies the journal's hash chain. It recomputes the hashes of each partition's batches in order, and checks
+// that the journal has exactly the seat movements of these batches.
 type chain struct {
 	*tally
 	parts []db.ReconcilePartsRow // the remaining partitions; the first is the current one

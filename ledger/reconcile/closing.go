@@ -13,8 +13,8 @@ import (
 	"ticketrush/room/merkle"
 )
 
-// closingChecks compare closed days with their signed statements. The schema owner could forge all of this data; only
-// the published checkpoints reveal that (finance.Service.CheckPublished).
+// closingChecks compare closed business days with their signed checkpoints. The database user that owns the schema
+// could forge both; only the copies published outside the database reveal that (finance.Service.CheckPublished).
 var closingChecks = []check{
 	{name: "closed days", about: "the postings of signed days are those that were signed",
 		run: checkClosedDays, global: true},

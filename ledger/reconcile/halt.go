@@ -28,8 +28,8 @@ func checkHalt(ctx context.Context, r *reconciler) error {
 	return err
 }
 
-// sellingUntil returns the last time at which the pinned seats of a paid order could have been sold. That is when sales
-// were halted, or else the time of the snapshot.
+// sellingUntil returns the time against which paid orders with unsold seats are judged overdue. It is the time of the
+// snapshot or, if sales are halted, the start of the halt, because no seat can be sold during a halt.
 func (r *reconciler) sellingUntil(ctx context.Context) (time.Time, error) {
 	identity, err := r.q.IdentityGet(ctx)
 	if identity.HaltedAt.Valid {

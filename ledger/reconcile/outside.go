@@ -12,7 +12,7 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// OutsideTicket is a ticket as decoded from a code that a buyer holds.
+// OutsideTicket is a ticket decoded from a buyer's ticket code, to be compared with the ledger after a restore.
 type OutsideTicket struct {
 	Where  string // the code's location in the input, such as "line 7"
 	Ticket uuid.UUID

@@ -12,8 +12,8 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// The journal, the seats and the sales are read as packed records of fixed width, because reading them column by column
-// would take longer than all checks. The field widths and their order match the ..._send functions in
+// Sizes of the packed binary records in which journal rows, seats and sales are read, because reading them column by
+// column would take longer than all checks. The field widths and their order match the ..._send functions in
 // queries/reconcile.sql. NULL is encoded as zero.
 const (
 	movementBytes = 6*8 + 4 + 8 + 8 + 16 + 16

@@ -16,7 +16,7 @@ const (
 // stateSold is the state of a sold seat.
 const stateSold = 3
 
-// replay is the state of some partitions after replaying their movements.
+// replay rebuilds the seats and sales of some partitions from the journal, for comparison with the stored rows.
 type replay struct {
 	seats map[seatKey]seatState
 	sales map[saleKey]*saleRecord

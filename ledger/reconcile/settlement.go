@@ -16,7 +16,7 @@ var settlementChecks = []check{
 	{name: "clearing", about: "each clearing account is explained to the last unit", global: true},
 }
 
-// verdicts maps each verdict of v_settlement_breaks to its explanation.
+// verdicts maps each kind of settlement discrepancy, as the SQL view v_settlement_breaks names it, to its explanation.
 var verdicts = map[string]string{
 	"missing_in_settlement": "the ledger has it for longer than seven days, and no settlement file names it",
 	"missing_in_ledger":     "the provider settled it, and the ledger knows no such payment",
@@ -75,8 +75,9 @@ func reportSettlementBreaks(ctx context.Context, r *reconciler) error {
 	return err
 }
 
-// checkClearing verifies, like v_clearing_accounts, that each clearing account's balance is the sum of the unsettled
-// amounts, the discrepancies, and the amounts settled but not paid out.
+// checkClearing verifies the balance of each clearing account (the money that a payment provider owes). Like the view
+// v_clearing_accounts, it expects the sum of the unsettled amounts, the discrepancies, and the amounts settled but not
+// paid out.
 func checkClearing(ctx context.Context, r *reconciler, found *tally, sums []db.SettlementSumsRow) error {
 	accounts, err := r.q.ClearingBalances(ctx)
 	if err != nil {

@@ -23,7 +23,7 @@ import (
 	"ticketrush/stockd/rooms"
 )
 
-// InternalKey is the internal key of the nodes that [ClusterConfig] configures.
+// InternalKey is the shared secret that authenticates calls between the nodes that [ClusterConfig] configures.
 const InternalKey = "0123456789abcdef"
 
 // unusedAddr is advertised as the API address. The nodes serve no API.

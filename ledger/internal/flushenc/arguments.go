@@ -81,8 +81,9 @@ func Arguments(f *owner.Batch) ([]any, error) {
 	return args, nil
 }
 
-// generationAndAttempt returns an operation's entries in o_generation and o_attempt. An allocation move has neither,
-// and sends its source and target there, so that ledger.flush keeps the signature that older nodes call.
+// generationAndAttempt returns an operation's values for the arguments o_generation and o_attempt of ledger.flush. A
+// move of inventory between allocations needs neither, and reuses them for its source and target allocation, so that
+// the SQL function keeps the signature that older nodes call.
 func generationAndAttempt(op *stock.Op) (generation, attempt int32) {
 	if op.Kind == stock.KindAllot {
 		return int32(op.Source), int32(op.Target)

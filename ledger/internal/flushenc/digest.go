@@ -12,8 +12,8 @@ import (
 // workDomain is the domain separation prefix for the digest of a work (one partition's share of a batch).
 const workDomain = "ticketrush/work/v1"
 
-// Digest returns the digest of w in the layout that package journal defines. It covers all requested operations,
-// whatever their outcome. All integers are fixed-width and big-endian.
+// Digest hashes one partition's operations (w) in batch f for the journal's hash chain, in the layout that package
+// journal defines. It covers all requested operations, whatever their outcome. Integers are fixed-width and big-endian.
 func Digest(f *owner.Batch, w *owner.Work) []byte {
 	b := make([]byte, 0, 256*(1+len(w.Ops)))
 	b = append(b, workDomain...)
