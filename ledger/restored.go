@@ -79,7 +79,9 @@ func (l *DB) requireOwner(ctx context.Context) error {
 	return err
 }
 
-// startGeneration ends all sessions and the halt, and returns the number of partitions.
+// startGeneration fences off the nodes from before a restore. It ends all sessions, raises epochs, session numbers and
+// room fencing tokens by epochJump, and starts a new ledger generation, which ends a sales halt. It returns the number
+// of partitions.
 func startGeneration(ctx context.Context, tx *db.Queries) (parts int64, err error) {
 	if err := tx.SessionsForget(ctx); err != nil {
 		return 0, err

@@ -90,8 +90,8 @@ const minMailRetention = 7 * 24 * time.Hour
 // keysLookback is how far back the first call of expireKeys searches, to cover a period in which no node ran.
 const keysLookback = 7 * 24 * time.Hour
 
-// expireKeys deletes expired idempotency keys. Keys that created a hold or an order are kept forever, so it scans each
-// range of expiry times only once.
+// expireKeys deletes expired idempotency keys. Keys that created a hold or an order are kept forever. To avoid
+// rescanning those, it searches only the keys that have expired since its last complete run.
 func (l *DB) expireKeys(ctx context.Context, limit int32, now time.Time) (int64, error) {
 	since := now.Add(-keysLookback)
 	if at := l.keysExpiredAt.Load(); at != 0 {

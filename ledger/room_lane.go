@@ -15,9 +15,9 @@ import (
 	"ticketrush/ledger/internal/flushenc"
 )
 
-// RoomLane is a dedicated connection that appends room batches one at a time. As on a Lane, calls are never cancelled
-// and have no timeout, and a batch with an unknown outcome must be resent unchanged. Except for Close, it is not safe
-// for concurrent use.
+// RoomLane is a dedicated database connection that writes batches of waiting room changes, one at a time. As on a Lane,
+// calls are never cancelled and have no timeout, and a batch with an unknown outcome must be resent unchanged. Except
+// for Close, it is not safe for concurrent use.
 type RoomLane struct {
 	pool    *sql.DB // holds the lane's only connection
 	append  *sql.Stmt

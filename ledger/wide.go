@@ -77,8 +77,9 @@ func (l *DB) WideOrder(ctx context.Context, hold uuid.UUID, o *stock.NewOrder, r
 	return stock.Outcome(code), err
 }
 
-// WideFollow returns the states of multi-segment holds, which the owners of their sub-holds (legs) poll. It first ends
-// overdue holds: it drops unfinished attempts, and expires committed holds unless their order still needs the seats.
+// WideFollow returns the states of the given multi-segment holds. A partition owner polls it to learn the outcome of
+// the holds for which it has reserved stock. WideFollow first ends overdue holds: it drops unfinished attempts, and
+// expires committed holds unless their order still needs the seats.
 func (l *DB) WideFollow(ctx context.Context, ids []uuid.UUID, now time.Time) ([]stock.WideRow, error) {
 	rows, err := l.WideRows(ctx, ids)
 	if err != nil {

@@ -11,9 +11,9 @@ import (
 	"strings"
 )
 
-// An access code encodes 10 bytes as 16 base32 characters: serial number (3), use limit (1) and truncated HMAC-SHA-256
-// (6). An edge can therefore reject forged codes itself. Only authentic ones reach the room's owner, which counts their
-// uses.
+// An access code gives a visitor priority in the queue. It encodes 10 bytes as 16 base32 characters: serial number (3),
+// use limit (1) and truncated HMAC-SHA-256 (6). The HMAC lets an edge reject forged codes itself. Only authentic ones
+// reach the room's owner, which counts their uses.
 const (
 	codeHeaderBytes = 4
 	codeBytes       = codeHeaderBytes + 6

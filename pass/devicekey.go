@@ -16,7 +16,8 @@ const (
 	signatureBytes = 64
 )
 
-// DeviceKey is a browser's public key. The private key never leaves the browser. The zero value represents no key.
+// DeviceKey is a browser's public key, which binds tokens to that browser: the private key never leaves it. The zero
+// value represents no key.
 type DeviceKey struct {
 	public *ecdsa.PublicKey
 	print  [sha256.Size]byte

@@ -10,8 +10,9 @@ import (
 	"strings"
 )
 
-// A handover code encodes 45 random bits and a 5-bit HMAC-SHA-256 checksum as ten base32 characters. The edge thus
-// rejects 31 of 32 typos itself, and they do not count against the owner's limit on wrong codes.
+// A handover code moves a visitor's place to another device. It encodes 45 random bits and a 5-bit HMAC-SHA-256
+// checksum as ten base32 characters. The checksum lets an edge reject 31 of 32 typos itself, so that they do not count
+// against the room owner's limit on wrong codes.
 const (
 	handoverLetters = 10
 	handoverCheck   = 5 // bits
@@ -50,8 +51,8 @@ func (h HandoverCodes) code(random uint64) HandoverCode {
 	return HandoverCode(random<<handoverCheck | uint64(h.mac("check", random)[0])>>(8-handoverCheck))
 }
 
-// Read parses a typed code and verifies its checksum. Only the room's owner can tell whether the code has an open
-// offer.
+// Read parses a code that a visitor typed, and verifies its checksum. Only the room's owner can check whether a place
+// is currently offered under that code.
 func (h HandoverCodes) Read(text string) (c HandoverCode, err error) {
 	text = normalizeCode(text)
 	if len(text) != handoverLetters {

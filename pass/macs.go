@@ -10,7 +10,8 @@ import (
 	"sync/atomic"
 )
 
-// scope holds the inputs from which a MAC key is derived.
+// scope identifies the MAC key of a token. Each combination of root key, token type, room and edition has its own
+// derived key.
 type scope struct {
 	key     byte
 	kind    Type
@@ -63,8 +64,8 @@ func (m *mac) tag() []byte {
 	return m.hash.Sum(m.sum[:0])[:tagLen]
 }
 
-// scopesMax is the maximum number of cached scopes. Only authentic tokens add one, so forged editions cannot fill the
-// cache.
+// scopesMax is the maximum number of derived MAC keys (scopes) in the cache. Only authentic tokens add one, so tokens
+// with forged editions cannot fill the cache.
 const scopesMax = 256
 
 // macPools caches a pool of keyed hashes per scope. The table is copy-on-write, so reads take no lock.

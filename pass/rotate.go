@@ -48,7 +48,8 @@ func WithdrawKey(text string, id byte) (string, error) {
 	return setStates(text, states), nil
 }
 
-// FirstKeyRemoved reports whether key 1, with which every new keys file begins, is no longer in the file.
+// FirstKeyRemoved reports whether key 1 is no longer in the keys file. Every new file begins with key 1, so its absence
+// shows that the keys have been rotated.
 func (k *Keyring) FirstKeyRemoved() bool { return k.roots[1] == nil && k.withdrawn[1] == nil }
 
 // appendNewKey adds a random key in the given state, with an ID above all others.

@@ -6,7 +6,7 @@ import (
 	"unicode"
 )
 
-// NewSaleCode returns 80 random bits as 16 letters and digits, in groups of four.
+// NewSaleCode generates a random sale code for a buyer to enter: 80 bits as 16 letters and digits, in groups of four.
 func NewSaleCode() string {
 	var random [codeBytes]byte
 	_, _ = rand.Read(random[:]) // it never fails

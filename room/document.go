@@ -89,8 +89,9 @@ func timeFromMillis(ms int64) time.Time {
 	return time.UnixMilli(ms).UTC()
 }
 
-// speed returns the queue's speed in places per second, which visitors use to schedule their polls. It is the measured
-// speed if there is one, otherwise the speed that the rate allows, or 0 if the room is full.
+// speed returns the queue's speed in places per second, which visitors use to schedule their polls. It prefers the
+// measured speed. Without a measurement, it returns 0 if the room is full, and otherwise an estimate from the admission
+// rate.
 func (r *Room) speed(g Group) float64 {
 	speed := r.pacer.speed(g)
 	if speed > 0 || len(r.state.Inside) >= r.state.Limits.MaxActive {

@@ -61,8 +61,8 @@ type Edge struct {
 	doc             *Document
 }
 
-// NewEdge returns an edge that has not synced yet. The incarnation must exceed all earlier ones for this name; the
-// process start time in nanoseconds is suitable.
+// NewEdge returns an edge that has not synced with the owner yet. The incarnation distinguishes restarts of the edge,
+// and must exceed all earlier ones for this name; the process start time in nanoseconds is suitable.
 func NewEdge(name string, incarnation uint64, now time.Time) *Edge {
 	return &Edge{name: name, incarnation: incarnation, born: now, bound: math.Inf(1),
 		joins: newFIFOCache[recentJoin](recentMax), voids: map[Tid]Void{}}

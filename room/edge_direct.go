@@ -2,7 +2,8 @@ package room
 
 import "time"
 
-// Sessions reports whether the owner supports Admit, Refresh, Release and Report.Switches.
+// Sessions reports whether the owner's version supports admission without queueing and session management (Admit,
+// Refresh, Release), and accepts reports of local passthrough changes (Report.Switches).
 func (e *Edge) Sessions() bool { return e.owner.Sessions }
 
 // Idle reports whether the room is open and has no queue, according to the owner's last document.

@@ -7,7 +7,8 @@ import (
 	"ticketrush/room/draw"
 )
 
-// LobbyReport is the part of a Report that lists lobby joins.
+// LobbyReport is the part of an edge's sync request (Report) that lists the visitors who joined the lobby, so that the
+// owner includes them in the draw.
 type LobbyReport struct {
 	From   uint64 `json:"from,omitempty"`   // offset of Tids among this incarnation's joins
 	Tids   Tids   `json:"tids,omitempty"`   // unacknowledged joins

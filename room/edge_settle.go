@@ -13,8 +13,9 @@ type recentJoin struct {
 	gone    bool // the visitor left, and gets a new rank on rejoining
 }
 
-// Stamp assigns a rank for the current time, and reports whether the place is already settled (counted in the queue). A
-// visitor in this edge's buffer of recent joins keeps the same rank. In the lobby the rank is 0.
+// Stamp assigns a joining visitor a rank from the current time; in the lobby the rank is 0. The place does not count in
+// the queue until Settle is called, and the settled result reports whether that has happened. A visitor in this edge's
+// buffer of recent joins keeps the same rank.
 func (e *Edge) Stamp(now time.Time, tid Tid, class Class) (rank uint64, settled bool, err error) {
 	if !e.synced {
 		return 0, false, ErrAway
@@ -68,9 +69,9 @@ func (e *Edge) Settle(now time.Time, tid Tid, rank uint64, slow bool) (uint64, e
 	return rank, nil
 }
 
-// countRank adds a rank to the histogram (Line) of its class, unless the frontier has already passed it. Incremental
-// reports can only append. The owner therefore counts a late place at the end of the queue, until the edge resends the
-// whole histogram.
+// countRank adds a rank to the histogram (Line) of its priority class, unless the frontier has already passed it.
+// Incremental reports to the owner can only append to a histogram. If the rank is lower than one already counted, the
+// owner therefore counts it at the end of the queue until the edge resends the whole histogram.
 func (e *Edge) countRank(rank uint64) {
 	class := RankClass(rank)
 	if class == ClassPriority || rank <= e.owner.Frontier[groupOf(rank)] {
@@ -90,7 +91,8 @@ const (
 	resendEvery      = 5000 // ms between corrections, each of which carries up to bucketsMax buckets
 )
 
-// lineOrder tracks whether the owner's copy of this edge's rank histogram (Line) has places out of order.
+// lineOrder tracks when an edge must resend its whole rank histogram (Line). Incremental reports can only append, so a
+// rank that is counted out of order is misplaced in the owner's copy until then.
 type lineOrder struct {
 	tail      uint64 // the highest rank in an incremental report
 	reordered uint64 // the line's total after the last place that settled late

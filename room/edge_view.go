@@ -91,8 +91,8 @@ func (e *Edge) Look(now time.Time, rank uint64) View {
 	return v
 }
 
-// eligibleView returns the view of a visitor whom the frontier has passed. It includes a position and a wait only if a
-// noticeable backlog of other claimants is ahead.
+// eligibleView returns the status of a visitor whom the frontier has passed. It includes a position and a wait only if
+// at least backlogSeconds are needed to admit the eligible visitors up to this one.
 func (e *Edge) eligibleView(rank uint64) View {
 	v := View{Standing: StandingEligible, NextPoll: pollEligible}
 	if d := e.doc; d != nil {
@@ -104,8 +104,8 @@ func (e *Edge) eligibleView(rank uint64) View {
 	return v
 }
 
-// backlogUpTo returns how many visitors in the backlog have at most the given rank, counting only those in the same
-// group (main queue or slow lane).
+// backlogUpTo counts the visitors with at most the given rank who are eligible and requesting a pass, but have none
+// yet. It counts only those in the rank's group (main queue or slow lane).
 func (d *Document) backlogUpTo(rank uint64) int64 {
 	n := int64(d.Backlog.countUpTo(rank))
 	if groupOf(rank) == GroupSlow {

@@ -9,8 +9,9 @@ import (
 // bucketsMax is the maximum number of buckets in a Line. With a million ranks, a bucket holds about 2,000 of them.
 const bucketsMax = 1024
 
-// Line is a cumulative histogram of the ranks of one priority class. It is exact up to bucketsMax ranks. Beyond that,
-// it assumes that ranks are evenly distributed within a bucket.
+// Line is a cumulative histogram of the ranks in one priority class. It gives queue positions without a record per
+// visitor. It is exact up to bucketsMax ranks. Beyond that, it assumes that ranks are evenly distributed within a
+// bucket.
 type Line struct {
 	From    uint64   `json:"from,omitempty"`    // number of earlier ranks, counted elsewhere
 	Before  uint64   `json:"before,omitempty"`  // exclusive lower bound of the first bucket

@@ -8,8 +8,9 @@ import (
 	"ticketrush/room/merkle"
 )
 
-// TickEvery is the interval at which a driver should call Tick. Claims are served on every tick while there are enough
-// passes for all of them, and otherwise in rank order every serveEvery ms. The frontier moves every openEvery ms.
+// TickEvery is the interval at which the caller should call Room.Tick. Requests for a pass (claims) are served on every
+// tick while there are enough passes for all of them, and otherwise in rank order every serveEvery ms. The frontier
+// moves every openEvery ms.
 const (
 	TickEvery  = 25 * time.Millisecond
 	openEvery  = 250

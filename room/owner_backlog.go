@@ -2,8 +2,9 @@ package room
 
 import "slices"
 
-// The backlog is the visitors who were called and keep claiming, but have no pass yet. It grows when more come than the
-// frontier budgeted for: places that settled after the frontier passed them, or visitors who return after an outage.
+// Limits of the backlog: the visitors whom the frontier has passed and who keep requesting a pass, but have none yet.
+// It grows when more of them arrive than the owner expected, because places were counted only after the frontier had
+// passed them, or because visitors return after an outage.
 const (
 	claimantTTL    = 4000 // ms after its last claim for which a visitor counts; visitors retry within 3 s
 	claimantsMax   = 4 * pendingMax
@@ -30,7 +31,8 @@ func (b *backlog) add(at int64, tid Tid, rank uint64) {
 	}
 }
 
-// recount drops the claimants who were admitted or have stopped claiming, and rebuilds the histogram.
+// recount removes from the backlog the visitors who were admitted or have stopped requesting a pass, and rebuilds the
+// histogram of the remaining ranks.
 func (b *backlog) recount(at int64, inside map[Tid]Session) {
 	if at < b.counted+openEvery {
 		return

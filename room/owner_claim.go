@@ -22,9 +22,10 @@ type Decision struct {
 	Granted bool // if false, the visitor should retry later
 }
 
-// MovedError reports that a claim's place has a new rank, which the edge signs once the change is stored. A place is
-// requeued at the end if its time limit (turn) is over and others are waiting. A lobby place that was reported too late
-// for the draw moves to the front of the later arrivals.
+// MovedError is returned for a request for a pass if the visitor's place has a new rank, which the edge signs once the
+// change is stored. A place is requeued at the end if the visitor has used up the time limit for staying admitted and
+// others are waiting. A lobby place that was reported too late for the draw moves ahead of the visitors who arrived
+// after the lobby closed.
 type MovedError struct {
 	Rank uint64
 	// Lapsed means that the old rank came from a direct admission and has lapsed.

@@ -28,7 +28,7 @@ type Codes struct {
 	Places  uint64                `json:"places,omitempty"`  // number of redemptions, and so the last priority rank
 }
 
-// Redeemed is one use of a code.
+// Redeemed records one use of an access code: the visitor, and the priority rank that they received.
 type Redeemed struct {
 	Tid  Tid    `json:"tid"`
 	Rank uint64 `json:"rank"`

@@ -12,17 +12,19 @@ import (
 //   - Its rank is not counted in any line. The next regular move of the frontier covers it.
 //   - Its rank lapses one pass lifetime after its pass expired, so it cannot overtake a later queue.
 
-// provisionalLife is the lifetime of a provisional pass, unless the room's passes are shorter.
+// provisionalLife is the TTL of a provisional pass, which a client gets without queueing before it has shown that it
+// keeps cookies. If the room's pass TTL is shorter, that applies instead.
 const provisionalLife = 30 * time.Second
 
 // EntryDelayMax is the longest that the rate limiter delays a direct admission. If the delay would be longer, the
 // visitor is queued.
 const EntryDelayMax = 2 * time.Second
 
-// concurrentEntries is how long after a direct admission the same client's other requests may still arrive, in ms.
+// concurrentEntries is the window, in ms after an admission without queueing, in which requests that carry only the
+// visitor's old pass may share the new session. It covers a client's concurrent requests.
 const concurrentEntries = 5000
 
-// Entry is a request for a direct admission.
+// Entry is a request for a direct admission: a pass without queueing, which is possible only while no visitor waits.
 type Entry struct {
 	Tid    Tid    `json:"tid"`
 	Rank   uint64 `json:"rank,omitempty"`   // of the settled place that the client presented; 0: none
@@ -54,8 +56,9 @@ type Entered struct {
 	DelayMs int64 `json:"delay_ms,omitempty"`
 }
 
-// Admit decides on a direct admission. It returns ErrBanned or ErrHandedOver as Claim does. A visitor who is inside
-// already gets the same session, so the call may be retried. Respond once the change is stored.
+// Admit decides whether a visitor gets a pass without queueing. It returns ErrBanned or ErrHandedOver as Claim does. It
+// is idempotent: a visitor who is already admitted gets the same session. The caller must not respond until the change
+// is stored.
 func (r *Room) Admit(now time.Time, e Entry) (Entered, error) {
 	at := r.advanceClock(now)
 	if _, banned := r.state.Banned[e.Tid]; banned {
@@ -108,7 +111,8 @@ func (r *Room) slotEnd(accepted int64) int64 {
 	return (accepted + r.set.Grace.Milliseconds() + serveEvery - 1) / serveEvery * serveEvery
 }
 
-// earnedRank returns the rank of an entry's place if the visitor got it by waiting and may still use it, or else 0.
+// earnedRank returns the rank of the place presented in e if the visitor got it by queueing, the frontier has passed
+// it, and it is still usable. Otherwise it returns 0.
 func (r *Room) earnedRank(e *Entry) uint64 {
 	last, known := r.state.Turns.byTid[e.Tid]
 	missedDraw := RankClass(e.Rank) == ClassLobby && r.Member != nil && !r.Member(e.Tid)
@@ -166,8 +170,9 @@ func (r *Room) delayLeft(at int64, s *Session) int64 {
 	return max(0, s.Expires-r.set.PassLife.Milliseconds()-at)
 }
 
-// takeProvisional reports whether another provisional pass is allowed, and if so consumes a token for it. Provisional
-// passes are limited to half of the rate and half of the slots not held by confirmed passes.
+// takeProvisional reports whether another provisional pass may be issued, and if so consumes a rate limiter token. Such
+// passes go to clients that have not yet returned a cookie. They are limited to half of the admission rate, and to half
+// of the slots that regular passes leave free.
 func (r *Room) takeProvisional(at int64) bool {
 	r.provisionalTokens.fill(at, r.rate()/2, false)
 	confirmed := len(r.state.Inside) - r.state.provisional
@@ -185,9 +190,9 @@ func (r *Room) takeProvisional(at int64) bool {
 
 func (r *Room) provisionalLife() int64 { return min(provisionalLife, r.set.PassLife).Milliseconds() }
 
-// isDirect reports whether a rank comes from a direct admission. All ranks that the owner assigns have edge ID 0. Among
-// those, only direct admissions have both a time and a sequence number: ranks from lastRank have no sequence number,
-// and ranks from lateRank have no time.
+// isDirect reports whether a rank was assigned to a visitor who was admitted without queueing. All ranks that the owner
+// assigns have edge ID 0. Among those, only direct admissions have both a time and a sequence number: ranks from
+// lastRank have no sequence number, and ranks from lateRank have no time.
 func isDirect(rank uint64) bool {
 	return RankClass(rank) == ClassArrival && rankEdge(rank) == 0 && rankMs(rank) > 0 && rank&seqMax > 0
 }
@@ -205,8 +210,8 @@ func (r *Room) nextDirectRank(at int64) uint64 {
 	return r.lastDirect
 }
 
-// coverDirect advances the frontier past the ranks of direct admissions. If an edge has since reported an earlier
-// place, it does nothing until the frontier has passed that place.
+// coverDirect advances the frontier past the ranks of visitors who were admitted without queueing. It does nothing
+// while a waiting visitor has an earlier rank, because the move would also let that visitor through.
 func (r *Room) coverDirect() {
 	next := r.state.Frontier
 	if r.lastDirect <= next[GroupMain] ||

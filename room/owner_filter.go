@@ -15,7 +15,8 @@ type Filter struct {
 	Accounts string `json:"accounts,omitempty"` // required, optional
 }
 
-// filterMax is the largest allowed value of Filter.Free and Filter.Ceiling.
+// filterMax is the largest allowed value of the bot filter's hourly quotas of places per network, Filter.Free and
+// Filter.Ceiling.
 const filterMax = 1_000_000
 
 func (f *Filter) validate() error {

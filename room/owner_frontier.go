@@ -146,7 +146,7 @@ func (l *pacer) speed(g Group) float64 {
 }
 
 // warmingUp reports whether the queue has been moving for less than warmupSeconds. Its speed may still rise sharply if
-// most called visitors turn out not to claim.
+// most of the visitors whom the frontier has passed never request a pass.
 func (l *pacer) warmingUp() bool {
 	for i := range l.seconds {
 		if s := &l.seconds[i]; s.opened != [groups]uint64{} && l.last/1000-s.at >= warmupSeconds {
@@ -156,8 +156,9 @@ func (l *pacer) warmingUp() bool {
 	return true
 }
 
-// lostGain is the number of extra claims to aim for per unclaimed pass. It keeps the site busy until the show rate is
-// known. Rate and slots still limit the passes, so overshooting only makes called visitors wait briefly.
+// lostGain is the number of extra pass requests that the frontier aims to cause for each pass that the rate allowed but
+// no visitor requested. It keeps the site busy until the fraction of abandoned places is known. Rate and slots still
+// limit the passes, so overshooting only makes eligible visitors wait briefly.
 const lostGain = 2
 
 // compensateUnclaimed lets the frontier pass additional places if rate limiter tokens went unused while visitors were
@@ -258,8 +259,8 @@ type tokenBucket struct {
 // ten seconds, the burst lets admissions exceed the rate by less than 2%.
 const bucketSpan = 0.18
 
-// stallMax limits catching up after the owner has stalled: pending claims get at most this many seconds' worth of
-// tokens.
+// stallMax limits the burst of admissions after the owner process has stalled: pending requests for a pass get at most
+// this many seconds' worth of rate limiter tokens.
 const stallMax = 1
 
 // fill adds the tokens accrued since the last call, and returns those that overflow the bucket. The capacity is
@@ -298,8 +299,9 @@ func (r *Room) waiting(g Group) uint64 {
 	return total - min(total, c.countUpTo(g, r.state.Frontier[g]))
 }
 
-// countUnreported counts an authentic rank that a crashed edge issued but never reported. Otherwise the frontier would
-// not reach that rank until another visitor joined. Live edges report all their ranks.
+// countUnreported adds a verified rank to the queue's histogram if the edge that issued it crashed before reporting it.
+// Otherwise the frontier would not reach that rank until another visitor joined. It ignores ranks from live edges,
+// which report all of theirs.
 func (r *Room) countUnreported(rank uint64) {
 	class := RankClass(rank)
 	if class >= classes || class == ClassLobby || rank <= r.allLines().last(class) {

@@ -51,7 +51,7 @@ func (d Digest) MarshalText() ([]byte, error) { return Tid(d).MarshalText() }
 // UnmarshalText reads 32 hexadecimal digits.
 func (d *Digest) UnmarshalText(text []byte) error { return (*Tid)(d).UnmarshalText(text) }
 
-// Place holds the fields of a place token that do not depend on the device.
+// Place holds the fields of a place token that carry over when the place is handed over to another device.
 type Place struct {
 	Tid    Tid    `json:"tid"`
 	Rank   uint64 `json:"rank"`
@@ -60,7 +60,8 @@ type Place struct {
 	Risk   byte   `json:"risk,omitempty"`
 }
 
-// Offer is a place that is available for handover with a code. A tid has at most one offer.
+// Offer is a place that its visitor has made available for transfer to another device, which redeems it with a handover
+// code. A visitor has at most one offer.
 type Offer struct {
 	Place Place  `json:"place"`
 	Code  Digest `json:"code"`
@@ -136,8 +137,9 @@ func (r *Room) rejectPending(tid Tid) {
 	}
 }
 
-// checkBearer returns ErrHandedOver if a token's handover count is stale. A count above the stored one means that the
-// state was rolled back after a handover, so checkBearer stores the token's count.
+// checkBearer returns ErrHandedOver if the visitor's place has moved to another device since the token was issued, that
+// is, if the token's handover count (handed) is below the stored one. A higher count means that the state was rolled
+// back after a handover, so checkBearer stores the token's count.
 func (r *Room) checkBearer(tid Tid, handed uint16) error {
 	switch known := r.state.Handed[tid]; {
 	case handed < known:
@@ -148,7 +150,7 @@ func (r *Room) checkBearer(tid Tid, handed uint16) error {
 	return nil
 }
 
-// checkMovable returns an error if the place of tid cannot be handed over now.
+// checkMovable returns an error if the visitor's place cannot be handed over to another device now.
 func (r *Room) checkMovable(at int64, tid Tid) error {
 	if _, banned := r.state.Banned[tid]; banned {
 		return ErrBanned

@@ -9,8 +9,8 @@ import (
 // renewPause is the period in which repeated renewals return the same pass, so that a client cannot flood the journal.
 const renewPause = 2 * time.Second
 
-// validSession returns the session of tid if the pass with this renewal number is valid. The previous pass is valid
-// only during Settings.Overlap.
+// validSession returns the visitor's session if the pass with the given renewal number is valid. After a renewal, the
+// replaced pass stays valid only for Settings.Overlap.
 func (r *Room) validSession(at int64, tid Tid, renewal uint16) (Session, error) {
 	s, ok := r.state.Inside[tid]
 	switch {

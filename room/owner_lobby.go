@@ -11,7 +11,8 @@ import (
 // and for the draw.
 const lobbyClose = 5000
 
-// sealTimeout is how many milliseconds sealing waits for an edge's last report.
+// sealTimeout is how many milliseconds the owner waits for an edge's last lobby joins before it freezes (seals) the
+// list of the draw's participants.
 const sealTimeout = 4000
 
 // Lottery is the state of the lobby's draw. It does not contain the list of tids: the driver stores that with each
@@ -27,8 +28,8 @@ type Lottery struct {
 	Lots Line   `json:"lots"` // histogram of the drawn ranks
 }
 
-// Seal describes the closed lobby list. It also fixes the beacon, so that the source of randomness cannot be chosen
-// after seeing the list.
+// Seal is the commitment to the final list of a draw's participants. It also fixes the randomness beacon, so that the
+// source of randomness cannot be chosen after seeing the list.
 type Seal struct {
 	Root   draw.Hash `json:"root"`             // Merkle tree hash of the sorted tids
 	Count  int64     `json:"count"`            // number of distinct tids
@@ -77,7 +78,8 @@ func (r *Room) Commit(secret draw.Secret) {
 // Committed reports whether the current edition's draw has a secret and a commitment to it.
 func (r *Room) Committed() bool { return r.state.Draw.Commitment != nil }
 
-// lobbyReport adds the new tids in an edge's report to the next batch.
+// lobbyReport adds the new lobby joins in an edge's report to the next batch, unless the list of the draw's
+// participants is already frozen.
 func (r *Room) lobbyReport(e *EdgeState, name string, p *LobbyReport) {
 	end := p.From + uint64(len(p.Tids))
 	if p.From <= e.Told && end > e.Told && r.state.Draw.Sealed == nil && !r.sealing {

@@ -2,8 +2,9 @@ package room
 
 import "math/bits"
 
-// Called visitors who do not claim are either gone or cut off, as in an outage of a CDN. The owner tells the two apart
-// by the other visitors: during an outage their polls stop as well.
+// Thresholds of outage detection. Visitors who do not request a pass once the frontier has passed them have either left
+// or are cut off, as in an outage of a CDN. The owner distinguishes the two cases by the traffic of the other waiting
+// visitors, whose polls also stop during an outage.
 const (
 	outageSilence = 2000    // ms without a visitor, beyond idleAfter, that start an outage
 	outageMax     = 120_000 // ms after which a silent queue is taken to be abandoned

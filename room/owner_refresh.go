@@ -8,7 +8,8 @@ import "time"
 // ReleaseLinger is how long a pass stays valid after Release, so that the last page can load its assets.
 const ReleaseLinger = 10 * time.Second
 
-// Purpose is the reason for a refresh.
+// Purpose is the reason why an edge calls Refresh. It determines whether the call extends the visitor's session, and
+// whether it turns a provisional pass into a regular one.
 type Purpose string
 
 // The purposes of a refresh.
@@ -32,7 +33,7 @@ type Refresh struct {
 	Purpose Purpose `json:"purpose"`
 }
 
-// Grant is a session from which the edge signs a pass.
+// Grant is the owner's response to an admission or refresh: the visitor's session, from which the edge signs a pass.
 type Grant struct {
 	Session Session `json:"session"`
 	// Confirmed means that this call issued the visitor's first non-provisional pass.
@@ -57,8 +58,9 @@ func (r *Room) Refresh(now time.Time, f Refresh) (Grant, error) {
 	return r.reissue(at, f.Tid, s, confirm, f.Purpose == PurposeActivity || f.Purpose == PurposeStream), nil
 }
 
-// reissue confirms or extends a valid session, and returns it with the current time as its issue time. The stored issue
-// time does not change, so that no owner treats the session's earlier passes as revoked.
+// reissue returns a valid session with the current time as its issue time. If confirm is true, it turns a provisional
+// pass into a regular one; if extend is true, it extends the session. The stored issue time does not change, so that no
+// owner treats the session's earlier passes as revoked.
 func (r *Room) reissue(at int64, tid Tid, s Session, confirm, extend bool) Grant {
 	confirmed := confirm && s.Provisional
 	life := r.set.PassLife.Milliseconds()

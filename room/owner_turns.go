@@ -24,15 +24,16 @@ const MoreTime = 15 * time.Minute
 // it applies instead.
 const defaultTurn = 30 * time.Minute
 
-// blockedFor is how many milliseconds the queue counts as blocked after noteBlocked. It covers the time that the next
-// visitor in the queue needs to claim the last free slot.
+// blockedFor is how many milliseconds Room.blocked stays true after visitors were last seen waiting for a slot or for
+// stock. It covers the time that the next visitor in the queue needs to claim the last free slot.
 const blockedFor = calledWindow * 1000
 
 // turnsMax is the maximum number of places whose admitted time (turn) is tracked. Beyond that, the oldest place is
 // evicted, and its time limit starts over.
 const turnsMax = 1 << 17
 
-// turn tracks the admitted time that a place has used at its current rank.
+// turn tracks how long a visitor has been admitted at their current rank, to enforce the time limit that applies while
+// others wait.
 type turn struct {
 	spent int64 // ms, up to end
 	end   int64 // end of the last pass; waitsForTurn before the first pass at this rank
@@ -196,9 +197,10 @@ func (s *State) newSession(at int64, c *Claim) Session {
 	return in
 }
 
-// turnRank returns the effective rank of a claim, first requeueing the place if its time limit (turn) is over. The
-// moved result is true if the rank differs from the token's and is behind the frontier. The lapsed result is true if
-// the cause is an expired direct admission.
+// turnRank returns the effective rank for a pass request. It first requeues the place if the visitor has used up the
+// time limit for staying admitted (the turn). The moved result is true if the rank differs from the token's and the
+// frontier has not reached it. The lapsed result is true if the place was requeued because its rank came from an
+// admission without queueing, and has expired.
 func (r *Room) turnRank(at int64, c *Claim) (rank uint64, moved, lapsed bool) {
 	last, known := r.state.Turns.byTid[c.Tid]
 	if !known || RankClass(c.Rank) >= ClassArrival && r.state.Base+rankMs(c.Rank) >= last.end {
@@ -227,8 +229,9 @@ func (r *Room) givenUp(last turn) bool {
 		(len(r.pending) > 0 || r.waiting(groupOf(last.rank)) > 0)
 }
 
-// mustYield reports whether a place that has reached its time limit (turn) must be requeued. With StayMax, it must even
-// if only the rate limits admissions, since its old rank would take passes from waiting visitors.
+// mustYield reports whether a visitor who has used up the time limit for staying admitted must be requeued. That is the
+// case while others wait for a slot or for stock. If StayMax is set, it is also the case while others wait only for the
+// rate limit, since the visitor's old rank would take passes from them.
 func (r *Room) mustYield(at int64, g Group) bool {
 	return r.blocked(at) || r.set.StayMax > 0 && r.waiting(g) > 0
 }

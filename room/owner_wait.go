@@ -21,14 +21,14 @@ func (c waitCurve) seconds(position float64) float64 {
 	return 0
 }
 
-// capacity holds the limits on admissions, in passes.
+// capacity holds the limits on admissions, in passes, from which waiting times are estimated.
 type capacity struct {
 	rate     float64 // per second
 	free     float64 // available before any visitor leaves
 	turnover float64 // per second once the room is full; 0 if unknown
 }
 
-// passesMax is the end point of an otherwise unbounded curve.
+// passesMax is the number of passes at which the curve of estimated waits ends if no other limit applies.
 const passesMax = 1e9
 
 // curve returns the wait curve of the main queue or the slow lane. It assumes that every visitor in the backlog takes a

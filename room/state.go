@@ -379,7 +379,7 @@ func (s *State) applyDraw(r *Record) error {
 	return nil
 }
 
-// beginEdge registers an edge or a new incarnation of one. The previous incarnation's places stay counted.
+// beginEdge registers a new or restarted edge. The places that the edge issued before a restart stay counted.
 func (s *State) beginEdge(r *Record) error {
 	if r.Edge == "" || r.ID == 0 {
 		return fmt.Errorf("record %s without edge name or ID", r.Kind)
@@ -389,7 +389,8 @@ func (s *State) beginEdge(r *Record) error {
 	return nil
 }
 
-// endEdge moves the counts of an edge's current incarnation into s.Gone.
+// endEdge moves the rank histograms of an edge's current process into s.Gone, so that its places stay counted after the
+// edge restarts or is removed.
 func (s *State) endEdge(name string) {
 	e := s.Edges[name]
 	if e == nil {

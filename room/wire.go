@@ -6,8 +6,9 @@ import (
 	"math"
 )
 
-// Report is an edge's sync request. Lost, repeated and reordered reports are harmless, because counts only grow and
-// carry their offset.
+// Report is the sync request that an edge sends periodically to the room's owner, with the places that it has issued.
+// Lost, repeated and reordered reports are harmless, because counts only grow, and each report states the total from
+// which its counts continue.
 type Report struct {
 	Edge        string      `json:"edge"`        // stable name of the edge
 	Incarnation uint64      `json:"incarnation"` // increases with each restart

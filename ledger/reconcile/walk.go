@@ -83,7 +83,8 @@ func shardPartitions(parts []db.ReconcilePartsRow, shard int) []db.ReconcilePart
 	return parts[min(first, end):end]
 }
 
-// checkGroup checks a contiguous range of partitions. Partitions in the range that the parts slice omits are empty.
+// checkGroup checks the journal of the contiguous range of partitions from the first to the last element of parts. A
+// partition in that range that is missing from parts is empty.
 func (w *walk) checkGroup(ctx context.Context, parts []db.ReconcilePartsRow) error {
 	first, last := parts[0].Part, parts[len(parts)-1].Part
 	epochs, err := readEpochHistory(ctx, w.r, first, last)
@@ -190,7 +191,8 @@ func (w *walk) compare(ctx context.Context, first, last int32) error {
 	return nil
 }
 
-// epochHistory maps each partition to its epochs, with the sequence number after which each began.
+// epochHistory lists the ownership periods (epochs) of each partition, to detect batches written by a stale owner. Each
+// epoch has the batch sequence number after which it began.
 type epochHistory map[int32][]db.ReconcileTenuresRow
 
 func readEpochHistory(ctx context.Context, r *reconciler, first, last int32) (epochHistory, error) {
@@ -234,8 +236,8 @@ var scannedTables = []struct {
 	{"sales", "sales", func(all *db.StockRowsRow) int64 { return all.Sales }},
 }
 
-// checkCoverage verifies that the walks have visited every row. They miss rows whose partition or segment does not
-// exist.
+// checkCoverage reports a discrepancy if the journal scans visited a different number of rows than a table has. The
+// scans miss rows whose partition or segment does not exist.
 func checkCoverage(all *db.StockRowsRow, found []Check, event, limit int32) {
 	for _, seen := range scannedTables {
 		for i := range found {

@@ -25,8 +25,8 @@ const (
 	ModeDrand    Mode = "drand"    // a drand round, verified by its signature
 )
 
-// Beacon is a public random value that was unknown when the list was sealed. The zero value means no beacon
-// (ModeOperator).
+// Beacon is a public random value that keeps the operator from predicting the draw, because it was still unknown when
+// the list of participants was frozen (sealed). The zero value means no beacon (ModeOperator).
 type Beacon struct {
 	Source string `json:"source"` // QuicknetSource, or a name such as "lotto 6/49 of 2026-12-01"
 	Round  uint64 `json:"round"`  // 0 if the source has no rounds
@@ -46,8 +46,9 @@ func (b *Beacon) Mode() Mode {
 	return ModeEntered
 }
 
-// CheckSource returns an error if name is not valid for a manually entered beacon source. Call it when the room is
-// configured, because the source cannot be changed after the seal.
+// CheckSource returns an error if name is not valid for a source of randomness whose value the operator enters
+// manually. Call it when the room is configured, because the source cannot be changed once the list of participants is
+// frozen.
 func CheckSource(name string) error {
 	switch {
 	case name == "" || len(name) > sourceMax || !utf8.ValidString(name):

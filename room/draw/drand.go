@@ -16,7 +16,8 @@ import (
 // QuicknetSource is the Beacon.Source of drand's quicknet network.
 const QuicknetSource = "drand/quicknet"
 
-// Chain is a drand network of the scheme bls-unchained-g1-rfc9380.
+// Chain is a drand network, which publishes a verifiable random value (a round) at fixed intervals. Its signature
+// scheme is bls-unchained-g1-rfc9380.
 type Chain struct {
 	Hash    string        // chain hash in drand's HTTP API
 	Genesis time.Time     // publication time of round 1
@@ -50,8 +51,8 @@ func parsedOnce(text string) func() (*bls.PublicKey[bls.KeyG2SigG1], error) {
 	})
 }
 
-// RoundAfter returns the first round published after t. A seal that names this round must be published before
-// TimeOf(round), while its value is still unknown.
+// RoundAfter returns the first drand round published after t. A draw that uses this round must publish the Merkle root
+// of its participants before TimeOf(round), while the round's value is still unknown.
 func (c *Chain) RoundAfter(t time.Time) uint64 {
 	since := t.Sub(c.Genesis)
 	if since < 0 {

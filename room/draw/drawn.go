@@ -6,7 +6,8 @@ import (
 	"sort"
 )
 
-// Drawn is a completed draw. It is immutable, and uses 8 bytes per tid in addition to the sealed list.
+// Drawn is a completed draw: the rank of every participant. It is immutable, and uses 8 bytes per participant in
+// addition to the embedded Sealed list.
 type Drawn struct {
 	*Sealed
 	terms Terms
@@ -16,8 +17,8 @@ type Drawn struct {
 	ties  map[uint64][]Tid // sorted tids of each tied rank; almost always empty
 }
 
-// Draw ranks every tid on the list, in about 0.3 s per million on one core. Store the secret and beacon first, because
-// the result reveals them. Draw returns an error if the room name or beacon is invalid.
+// Draw ranks every participant, in about 0.3 s per million on one core. Store the secret and beacon first, because the
+// result reveals them. Draw returns an error if the room name or beacon is invalid.
 func (s *Sealed) Draw(room string, edition uint16, secret Secret, beacon Beacon) (*Drawn, error) {
 	t := Terms{
 		Room: room, Edition: edition, Rule: Rule, Commitment: secret.Commitment(), Secret: secret,
@@ -67,7 +68,8 @@ func (d *Drawn) Terms() Terms { return d.terms }
 // Seed returns the draw's seed, from which edges compute ranks.
 func (d *Drawn) Seed() Hash { return d.seed }
 
-// Place returns the rank and 1-based ordinal of tid, and reports whether tid is on the list.
+// Place returns a visitor's drawn rank and 1-based position (ordinal), and reports whether the visitor took part in the
+// draw.
 func (d *Drawn) Place(tid Tid) (rank uint64, ordinal int64, ok bool) {
 	if !d.Has(tid) {
 		return 0, 0, false
@@ -93,12 +95,12 @@ func (d *Drawn) RankAt(ordinal int64) uint64 {
 	return d.ranks[ordinal-1]
 }
 
-// CountUpTo returns the number of tids with at most the given rank.
+// CountUpTo returns the number of participants with at most the given rank.
 func (d *Drawn) CountUpTo(rank uint64) int64 {
 	return int64(sort.Search(len(d.ranks), func(i int) bool { return d.ranks[i] > rank }))
 }
 
-// Point is a point of a cumulative histogram: Count tids have a rank of at most Rank.
+// Point is a point of the cumulative histogram of drawn ranks: Count participants have a rank of at most Rank.
 type Point struct {
 	Rank  uint64
 	Count uint64

@@ -23,8 +23,9 @@ var ErrListFull = fmt.Errorf("draw: the list is full at %d tids", ListMax)
 
 var errPartialTid = errors.New("draw: raw tids must come in multiples of 16 bytes")
 
-// List holds a lobby's tids in arrival order, including duplicates. It uses 16 bytes per tid and grows in 64 KiB
-// chunks, without copying. The zero value is an empty list.
+// List collects the participants of a draw: the IDs (tids) of the visitors who joined the lobby, in arrival order and
+// including duplicates. It uses 16 bytes per ID and grows in 64 KiB chunks, without copying. The zero value is an empty
+// list.
 type List struct {
 	chunks [][]byte // all full but the last
 	n      int64

@@ -8,7 +8,8 @@ import (
 	"sync"
 )
 
-// Class is the lobby's rank class. It occupies the top 3 bits of every drawn rank, starting at bit ClassShift.
+// Class is the priority class of lobby visitors, which orders them relative to visitors who joined in other ways. It
+// occupies the top 3 bits of every drawn rank, starting at bit ClassShift.
 const (
 	Class      = 1
 	ClassShift = 61

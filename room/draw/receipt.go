@@ -100,8 +100,9 @@ func decode(text []byte, into any) error {
 	return nil
 }
 
-// Trusted holds values that the verifier obtained independently, from the room's signed log or from its page before the
-// opening. Zero hashes are not compared. If both are zero, Verify proves only that a receipt is self-consistent.
+// Trusted holds the hashes that a receipt must match. The verifier obtains them independently, from the room's
+// transparency log or from its page before the opening. Zero hashes are not compared. If both are zero, Verify proves
+// only that a receipt is self-consistent.
 type Trusted struct {
 	Commitment Hash
 	Root       Hash

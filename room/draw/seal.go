@@ -5,15 +5,16 @@ import (
 	"sort"
 )
 
-// Sealed is a draw's list as a sorted set, with its Merkle tree. It is immutable, and uses 16.3 bytes per tid.
+// Sealed is the final set of a draw's participants, sorted by visitor ID, with the Merkle tree that commits to it. It
+// is immutable, and uses 16.3 bytes per participant.
 type Sealed struct {
 	list List
 	tree *tree
 	root Hash
 }
 
-// Seal sorts, deduplicates and hashes the list, in about 0.4 s per million tids on one core. It takes over the list's
-// memory and leaves l empty, so store the list first.
+// Seal freezes the list of a draw's participants. It sorts, deduplicates and hashes their IDs, in about 0.4 s per
+// million on one core. It takes over the list's memory and leaves l empty, so store the list first.
 func Seal(l *List) *Sealed {
 	s := &Sealed{list: *l}
 	*l = List{}

@@ -6,14 +6,15 @@ import (
 	"golang.org/x/mod/sumdb/tlog"
 )
 
-// The smallest cached subtrees have 256 leaves. With the levels above, the cache takes 64 bytes per subtree, or a
-// quarter of a byte per tid. Proofs rehash the lower levels.
+// To save memory, the Merkle tree caches only the hashes of subtrees with at least 256 leaves, and proofs recompute the
+// lower levels. Over all cached levels, that takes 64 bytes per 256 leaves, or a quarter of a byte per participant.
 const (
 	cachedLevel  = 8
 	cachedLeaves = 1 << cachedLevel
 )
 
-// tree is the Merkle tree over a sorted list. levels[i] has the hashes of the complete subtrees of 2^(8+i) leaves.
+// tree is the Merkle tree over a draw's sorted participants, for inclusion proofs. levels[i] has the hashes of the
+// complete subtrees of 2^(8+i) leaves.
 type tree struct {
 	leaves *List
 	levels [][]tlog.Hash

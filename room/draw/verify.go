@@ -116,7 +116,8 @@ func (r *Report) verifyList(in *FileReader, seed Hash, tids []Tid) error {
 	return nil
 }
 
-// updatePlaces updates the membership and ordinals of places for one tid of the list.
+// updatePlaces compares one participant of the draw, given by ID and rank, with each of the places being verified. It
+// marks the participant's own place as a member, and increments the ordinal of each place behind the participant.
 func updatePlaces(places []Place, tid Tid, rank uint64) {
 	for i := range places {
 		p := &places[i]

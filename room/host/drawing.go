@@ -13,8 +13,8 @@ import (
 	"ticketrush/room/draw"
 )
 
-// drawState holds the lobby's list and the progress of its draw. Host.mu guards it; a worker goroutine takes ownership
-// of the list while sealing it.
+// drawState holds the participants of the lobby's draw, and the draw's progress. Host.mu guards it; a worker goroutine
+// takes ownership of the participant list while it sorts and hashes (seals) it.
 type drawState struct {
 	edition uint16
 	list    draw.List
@@ -28,7 +28,8 @@ type drawState struct {
 // newSecret generates a random draw secret.
 func newSecret() (draw.Secret, error) { return draw.NewSecret(rand.Reader) }
 
-// loadDraw loads the lobby's list, and repeats the seal and the draw if they have been recorded.
+// loadDraw restores the draw's state when the host starts. It loads the participants, and recomputes their Merkle tree
+// and ranks if the room had already reached those stages.
 func (h *Host) loadDraw(ctx context.Context, r *room.Room) error {
 	d, lottery := &h.draw, r.Lottery()
 	d.edition = r.Edition()
@@ -65,7 +66,8 @@ func (d *drawState) add(tids room.Tids) error {
 
 func (d *drawState) member(tid room.Tid) bool { return d.drawn.Has(tid) }
 
-// addLobbyBatch adds the tids of a stored batch to the list. The caller must hold h.mu.
+// addLobbyBatch adds the visitors who joined the lobby in a stored batch to the draw's participants. The caller must
+// hold h.mu.
 func (h *Host) addLobbyBatch(edition uint16, b *room.Batch) {
 	d := &h.draw
 	if edition != d.edition {

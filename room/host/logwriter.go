@@ -18,8 +18,8 @@ import (
 // ErrNoLog is returned for a path that does not exist in the room's transparency log.
 var ErrNoLog = errors.New("the room's log has no such part")
 
-// LogOrigin returns the origin of a room's checkpoints, which is also the name of their signing key. Rooms with the
-// same name differ by key.
+// LogOrigin returns the name (origin) of a room's transparency log, which appears in its checkpoints and also names
+// their signing key. The logs of rooms with the same name differ only by key.
 func LogOrigin(name string) string { return "ticketrush/room/" + name }
 
 // reasonMax is the maximum length of an entry's reason in bytes. Entries are public and permanent.

@@ -10,8 +10,9 @@ import (
 	"golang.org/x/mod/sumdb/tlog"
 )
 
-// Edge holds the root hashes of the complete subtrees of a tree with Size leaves, largest first. There is one for each
-// set bit of Size, so at most 63. The zero value is the empty tree.
+// Edge is the right edge of a Merkle tree with Size leaves, which suffices to append leaves and compute the root. It
+// holds the root hashes of the complete subtrees, largest first. There is one for each set bit of Size, so at most 63.
+// The zero value is the empty tree.
 type Edge struct {
 	Size   int64       `json:"size"`
 	Hashes []tlog.Hash `json:"hashes"`

@@ -120,7 +120,8 @@ func (s *editionState) checkSeal(h *draw.Header) error {
 	return nil
 }
 
-// checkBeacon checks that the seal named the draw's beacon and, for drand, predates its round.
+// checkBeacon checks that the draw used the source of randomness that the log's Seal entry announced. For drand, it
+// also checks that the entry predates the round, so that the random value was still unknown.
 func (s *editionState) checkBeacon(h *draw.Header) error {
 	if s.seal.Source != h.Beacon.Source || s.seal.Round != h.Beacon.Round {
 		return fmt.Errorf("the seal names round %d of %q, the draw uses round %d of %q", s.seal.Round, s.seal.Source,

@@ -60,8 +60,8 @@ type Commit struct {
 	Commitment draw.Hash `json:"commitment"`
 }
 
-// Seal is the entry that closes the lobby's list. Source and Round identify the beacon that the draw will use, and are
-// empty in mode "operator".
+// Seal is the log entry that commits to the final list of a draw's participants. Source and Round identify the
+// randomness beacon that the draw will use, and are empty in mode "operator".
 type Seal struct {
 	Head
 	Root   draw.Hash `json:"root"`

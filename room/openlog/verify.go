@@ -159,7 +159,7 @@ func newLogVerifier(r *Report, o Options) *logVerifier {
 	return w
 }
 
-// saveRoot saves the current root if it has to be compared later.
+// saveRoot saves the Merkle root of the entries read so far, if a later check needs the root at this log size.
 func (w *logVerifier) saveRoot() {
 	if _, ok := w.roots[w.edge.Size]; ok {
 		root := w.edge.Root()

@@ -147,7 +147,7 @@ func withTicket(s *server, r *http.Request) (rateLimitKey, error) {
 	return anonymous, tickets.NotYours()
 }
 
-// withLink requires a valid order link in the body.
+// withLink requires the request body to contain a valid order link, the credential with which a buyer reopens an order.
 func withLink(s *server, r *http.Request) (rateLimitKey, error) {
 	var body orders.OpenLinkBody
 	if err := rest.DecodeBody(nil, r, &body, false); err != nil {

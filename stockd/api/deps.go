@@ -121,7 +121,8 @@ type Terms interface {
 	RoomByName(ctx context.Context, name string) (ledger.Room, error)
 }
 
-// Allocations is the part of Node that reads and moves the stock of allocations.
+// Allocations is the part of Node that manages allocations, the named shares of an event's inventory with their own
+// access rules. It reads their stock and moves stock between them.
 type Allocations interface {
 	StockOf(ctx context.Context, event stock.EventID, segments []stock.SegmentNo, seats bool) (ledger.Stock, error)
 	SetAllocation(ctx context.Context, event stock.EventID, name, access string) error

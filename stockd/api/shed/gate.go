@@ -9,7 +9,7 @@ import (
 // Reason is the outcome of an admission decision.
 type Reason int8
 
-// The outcomes. Every rejection can be retried.
+// The outcomes of the load shedder's decision about a request. Every rejection can be retried.
 const (
 	Admitted Reason = iota // not rejected
 	Share                  // its class has exceeded its share
@@ -52,7 +52,7 @@ type Gate struct {
 	shed          [classes][reasons]int64
 }
 
-// The pools of slots.
+// Indexes of the two concurrency limits: one for Browse requests (Config.Reads), and one for all others (Config.Work).
 const (
 	reads = iota
 	work
@@ -66,7 +66,8 @@ func poolOf(c Class) int {
 	return work
 }
 
-// pool is a set of slots, each of which runs one request at a time.
+// pool is one concurrency limit, shared by a range of priority classes. It also tracks their queueing delay, to detect
+// overload.
 type pool struct {
 	slots, busy int
 	lowest, top Class // range of the classes that use the pool
@@ -188,7 +189,8 @@ func (g *Gate) decide(t *Ticket, reason Reason) {
 	close(t.ready)
 }
 
-// updateMinAge samples the age of the pool's oldest waiting request.
+// updateMinAge samples the pool's queueing delay (the age of its oldest waiting request), and keeps the minimum of the
+// current interval in p.minAge.
 func (g *Gate) updateMinAge(p *pool) {
 	age := g.oldest(p)
 	if !p.seen || age < p.minAge {
