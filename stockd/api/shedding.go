@@ -15,7 +15,7 @@ import (
 	"ticketrush/stockd/node"
 )
 
-// policy describes how the middleware treats a route's requests.
+// policy describes how load shedding, rate limits, deadlines and dry runs apply to a route's requests.
 type policy struct {
 	class     shed.Class
 	ungated   bool // bypasses load shedding, so that monitoring works during overload
@@ -34,8 +34,8 @@ var (
 	export  = policy{class: shed.Operate, streaming: true}
 )
 
-// admitAndServe authenticates a request, applies load shedding and runs the handler. The slot is released as soon as
-// the response starts, so that slow readers and long-lived streams do not occupy one.
+// admitAndServe authenticates a request, applies load shedding and runs the handler. The request's concurrency slot is
+// released as soon as the response starts, so that slow readers and long-lived streams do not occupy one.
 func (s *server) admitAndServe(rt route, w *recorder, r *http.Request) error {
 	if rt.ungated {
 		return rt.serve(w, r)
@@ -59,7 +59,7 @@ func (s *server) admitAndServe(rt route, w *recorder, r *http.Request) error {
 	return err
 }
 
-// serveWithSlot waits for a slot and runs the handler.
+// serveWithSlot waits for a concurrency slot from the load shedder and then runs the handler.
 func (s *server) serveWithSlot(rt route, w *recorder, r *http.Request, arrived time.Time) error {
 	release, err := s.acquireSlot(r.Context(), rt.class)
 	if err != nil {
@@ -117,8 +117,8 @@ func (s *server) awaitSlot(ctx context.Context, ticket *shed.Ticket, patience ti
 const overloadRetryMax = 5 * time.Second
 
 // overloadProblem returns the error response for a request that load shedding rejected. Retry-After is inversely
-// proportional to the admitted fraction of the request's priority class. With a fixed delay, each client would send ten
-// requests when only a tenth are admitted.
+// proportional to the admitted fraction of the request's priority class, so that clients back off as the overload
+// grows. With a fixed delay, a client would retry at the same rate even if only one request in ten were admitted.
 func (s *server) overloadProblem(class shed.Class, reason shed.Reason) *problem.Problem {
 	share := s.Gate.Numbers(s.elapsed()).Share[class]
 	wait := min(time.Duration(math.Round(float64(problem.OverloadRetry)/max(share, 0.01))), overloadRetryMax)

@@ -26,9 +26,9 @@ func (c *Chart) bounds() (low, high Point) {
 	return low, high
 }
 
-// fillGeometry supplies what an imported file may lack: coordinates, the chart size and the focal point. The focal
-// point is the stage position that the caller specified, or else the one found in the file, or else the middle of the
-// upper edge.
+// fillGeometry supplies what an imported file may lack: coordinates, the chart size and the focal point, from which
+// seat distances are measured. The focal point is the stage parameter if set, otherwise the stage found in the file
+// (the found parameter), otherwise the middle of the upper edge.
 func (c *Chart) fillGeometry(stage Stage, found *Point, r *report) {
 	low, high := c.bounds()
 	if seats, areas := c.Counts(); low.X > high.X && areas > 0 || low == high && seats > 1 {

@@ -26,8 +26,8 @@ func newBuilder(name string, r *report) *builder {
 		categories: spellings{}, copies: map[string]int{}}
 }
 
-// spellings maps name variants to the spelling used in the chart. A key is "=" plus an exact spelling, or "~" plus a
-// nameKey.
+// spellings merges variant spellings of an imported name, such as "Stalls" and "STALLS", by mapping each to the one
+// that the chart uses. A map key is "=" plus an exact spelling, or "~" plus the normalized name (see nameKey).
 type spellings map[string]string
 
 // find returns the chart's spelling of name, or "" if name is new. Names with the same nameKey are merged, with one

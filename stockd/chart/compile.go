@@ -109,7 +109,8 @@ func centroid(polygon [][2]float64) (x, y float64) {
 	return x, y
 }
 
-// score returns a segment's rank for best-available search. The category dominates, and distance breaks ties.
+// score rates a segment for best-available seat search; higher is better. A lower price category index scores higher,
+// and within a category, so does a shorter distance from the stage.
 func (x *compiler) score(category, distance float64) float64 {
 	near := 1.0
 	if x.farthest > 0 {

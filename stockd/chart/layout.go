@@ -54,7 +54,8 @@ func (c *Chart) layOutAreas(stage Stage) {
 	}
 }
 
-// piece is a section or area to be positioned. Its put function moves its upper left corner to a point.
+// piece is the bounding rectangle of a section or area in a generated seat map layout. Calling its put function places
+// the section or area with its upper left corner at the given point.
 type piece struct {
 	width, height float64
 	depth         int // from front to back: standing, seats, balconies
@@ -143,8 +144,8 @@ var (
 	right = regexp.MustCompile(`(?i)\b(right|rechts|rechte|rechter|droite|derecha|destra|direita|prawa|prawo|vpravo)\b`)
 )
 
-// depthOf returns the front-to-back rank of a section: 2 if its name suggests a balcony, and otherwise the given
-// default.
+// depthOf returns a section's front-to-back rank in a generated layout: 2 (the rearmost) if its name suggests a
+// balcony, and otherwise the value of the ordinary parameter.
 func depthOf(name string, ordinary int) int {
 	if balcony.MatchString(name) {
 		return 2

@@ -21,7 +21,8 @@ const (
 	twoSides                   // 1 3 5 2 4 6: each side is ordered, but their relative position is unknown
 )
 
-// chanceSeatsMax is the longest row that is likely to match oddEven or twoSides by chance when shuffled.
+// chanceSeatsMax is the largest number of seats at which a shuffled row is still likely to look, by chance, like a row
+// that is numbered with odd seats on one side and even seats on the other.
 const chanceSeatsMax = 4
 
 // centreBlock is the lowest seat number of a separately numbered centre block, as in 3 1 101 102 103 2 4.
@@ -80,8 +81,9 @@ func (o *ordering) report(r *report) {
 
 var lastNumber = regexp.MustCompile(`(\d+)\D*$`)
 
-// numberingOf classifies the seats of a row in the order of the file. For twoSides, aisle is the index of the first
-// seat of the second side.
+// numberingOf detects a row's seat numbering scheme from the order in which the file lists its seats. If the odd and
+// even seats are listed as separate sides, such as 1 3 5 2 4 6 (twoSides), aisle is the index at which the second side
+// begins.
 func numberingOf(seats []Seat) (kind numbering, aisle int) {
 	names := make([]string, len(seats))
 	for i := range seats {

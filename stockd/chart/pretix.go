@@ -155,8 +155,9 @@ func (p *planReader) text(object map[string]any, loc *location, key string) stri
 	return p.name(object, loc, key)
 }
 
-// area records a shape as the stage if its label is the best match so far. The alone parameter means that the zone has
-// no seats, in which case the zone's name also counts as a label.
+// area checks whether a shape drawn in a pretix zone is the stage. It records the shape's position if its label denotes
+// a stage more clearly than any earlier label. If the zone has no seats (alone is true), the zone's name also counts as
+// a label.
 func (p *planReader) area(value any, zone string, alone bool, origin Point, loc *location) {
 	area, ok := asObject(value)
 	if !ok {

@@ -17,8 +17,9 @@ type respelling struct {
 
 func (s *respelling) needed() bool { return len(s.names) > 0 || s.convertsDigits() }
 
-// convertsDigits reports whether non-ASCII digits in names should be converted to ASCII. They are assumed to be
-// accidental if a column mixes both kinds or if numeric cells use them too.
+// convertsDigits reports whether non-ASCII digits in row and seat names should be converted to ASCII. Such digits are
+// assumed to be accidental if the row or seat column also contains ASCII digits, or if numeric cells contain non-ASCII
+// digits too.
 func (s *respelling) convertsDigits() bool {
 	return s.otherInNumber || s.ascii["row"] && s.other["row"] || s.ascii["seat"] && s.other["seat"]
 }

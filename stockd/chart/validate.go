@@ -13,7 +13,8 @@ const aisleGap = 1.6
 
 var color = regexp.MustCompile(`^#[0-9a-fA-F]{6}$`)
 
-// labelEntry describes the seat that has a given label.
+// labelEntry records a seat's section, flags and source location, for detecting duplicate seat labels and validating
+// companion seats.
 type labelEntry struct {
 	section string
 	flags   Flags

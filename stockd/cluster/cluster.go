@@ -177,7 +177,7 @@ func (c *Cluster) setMeta(away bool) []byte {
 // awayTimeout is the timeout for sending changed metadata.
 const awayTimeout = time.Second
 
-// SetAway sets and broadcasts this node's Member.Away flag.
+// SetAway announces through gossip whether this node is currently unable to own partitions (Member.Away).
 func (c *Cluster) SetAway(away bool) error {
 	c.setMeta(away)
 	return c.list.UpdateNode(awayTimeout)

@@ -55,7 +55,7 @@ type keysRotate struct {
 	outFile
 }
 
-// Run writes the updated keys file to --out.
+// Run advances a key rotation by one step, and writes the updated keys file to --out.
 func (k *keysRotate) Run(con console) error { return k.change(con, k.File, pass.RotateKeysFile) }
 
 type keysWithdraw struct {
@@ -64,7 +64,7 @@ type keysWithdraw struct {
 	outFile
 }
 
-// Run writes the updated keys file to --out.
+// Run marks a key as leaked, and writes the updated keys file to --out.
 func (k *keysWithdraw) Run(con console) error {
 	return k.change(con, k.File, func(text string) (string, error) { return pass.WithdrawKey(text, k.ID) })
 }
@@ -85,7 +85,7 @@ type keysInternal struct {
 	outFile
 }
 
-// Run writes a random 32-byte key.
+// Run generates the random 32-byte key of the nodes' internal API and writes it to --out.
 func (k *keysInternal) Run(con console) error { return k.write(con, randomKey()) }
 
 type keysEdge struct {
@@ -93,7 +93,7 @@ type keysEdge struct {
 	outFile
 }
 
-// Run derives the edges' key from the internal key and writes it.
+// Run derives a restricted key for the edges from the key of the nodes' internal API, and writes it to --out.
 func (k *keysEdge) Run(con console) error {
 	return k.change(con, k.File, func(text string) (string, error) {
 		key := strings.TrimSpace(text)
@@ -109,7 +109,7 @@ type keysGossip struct {
 	outFile
 }
 
-// Run writes a random 32-byte key.
+// Run generates the random 32-byte key that encrypts gossip and writes it to --out.
 func (k *keysGossip) Run(con console) error { return k.write(con, randomKey()) }
 
 type keysCloser struct {
@@ -117,7 +117,8 @@ type keysCloser struct {
 	Name string `default:"ticketrush-ledger" help:"The signer's name, which is the first line of each checkpoint. It must not contain spaces or plus signs (${default})."`
 }
 
-// Run writes the private key to --out and the public key next to it.
+// Run generates the key pair that signs closed business days. It writes the private key to --out, and the public key to
+// the same path with ".pub" appended.
 func (k *keysCloser) Run(con console) error {
 	secret, public, err := note.GenerateKey(rand.Reader, k.Name)
 	if err == nil {

@@ -25,7 +25,8 @@ type organiserRecognise struct {
 	Event string `arg:"" help:"The event's slug."`
 }
 
-// Run posts the revenue of one event.
+// Run recognises an event's revenue: it posts the revenue to the organiser's account, or to the operator's if the event
+// has no organiser.
 func (o *organiserRecognise) Run(ctx context.Context, con console) error {
 	return o.with(ctx, func(db *ledger.DB) error {
 		e, err := db.EventBySlug(ctx, o.Event)

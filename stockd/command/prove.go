@@ -24,8 +24,8 @@ type proveCommand struct {
 // proofMax is the maximum size of a Merkle proof file, in bytes. A proof has only one hash per tree level.
 const proofMax = 1 << 20
 
-// Run prints a Merkle proof for the accounts, verifies such a proof, or checks the published checkpoints, depending on
-// the flags.
+// Run audits the transparency log of the accounts. Depending on the flags, it prints a Merkle inclusion or consistency
+// proof, verifies such a proof, or checks the published checkpoints.
 func (p *proveCommand) Run(ctx context.Context, con console) error {
 	wanted := 0
 	for _, w := range []bool{p.Transfer != 0, len(p.Between) > 0, p.Verify != "", p.Published != ""} {

@@ -25,7 +25,8 @@ type recoveryList struct {
 	JSON bool `help:"Print the list as JSON."`
 }
 
-// Run prints the quarantined seats and the unmatched payments.
+// Run prints what remains to be resolved after a ledger restore that lost sales: the seats withheld from sale
+// (quarantined), and the payments that match no order.
 func (r *recoveryList) Run(ctx context.Context, con console) error {
 	return r.with(ctx, func(db *ledger.DB) error {
 		if identity, err := db.IdentityGet(ctx); err != nil {
@@ -107,7 +108,8 @@ func (r *recoveryRelease) release(ctx context.Context, db *ledger.DB, seats []le
 
 type recoveryResume struct{ ledgerFlags }
 
-// Run resumes the refunds of unmatched payments.
+// Run resumes the refunds of payments that match no order. These refunds are paused after a ledger restore that lost
+// sales.
 func (r *recoveryResume) Run(ctx context.Context, con console) error {
 	return r.with(ctx, func(db *ledger.DB) error {
 		orphans, err := db.OrphansWaiting(ctx)

@@ -30,8 +30,8 @@ type refundListCommand struct {
 	JSON bool `help:"Print JSON, with amounts in minor units."`
 }
 
-// Run lists the refunds that were made directly at the payment provider and are not yet assigned. For each, it shows
-// the remaining seats of its order.
+// Run lists the refunds that were made directly at the payment provider and are not yet assigned to tickets or to a
+// reason. For each refund, it shows the remaining seats of the refunded order.
 func (r *refundListCommand) Run(ctx context.Context, con console) error {
 	return r.with(ctx, func(db *ledger.DB) error {
 		list, err := finance.New(db).RefundsElsewhere(ctx)
@@ -67,8 +67,8 @@ type refundAssignCommand struct {
 	Unpaid string   `placeholder:"ID" help:"The refund from stockd refund unpaid that it pays, in full or in part."`
 }
 
-// Run records what a refund made at the payment provider was for: particular seats, an unpaid refund in the ledger, or
-// a stated reason.
+// Run records the purpose of a refund that was made directly at the payment provider. The refund either covers
+// particular seats, settles a refund that the provider earlier failed to pay, or has a reason such as goodwill.
 func (r *refundAssignCommand) Run(ctx context.Context, con console) error {
 	unpaid, _ := uuid.Parse(strings.TrimPrefix(r.Unpaid, "ref_")) // checked below
 	if r.Unpaid != "" && (unpaid == uuid.Nil || len(r.Seat) > 0) {

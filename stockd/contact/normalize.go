@@ -70,8 +70,8 @@ func nameWords(name string) []string {
 	return words[max(0, len(words)-wordsMax):]
 }
 
-// indexTerms returns the search terms of a name: each word, and each sequence of final words concatenated, so that
-// "obrien" matches O'Brien.
+// indexTerms returns the terms under which a name is indexed for search. They are the name's words, plus the last two,
+// three or more words joined without spaces, so that "obrien" matches O'Brien.
 func indexTerms(name string) []string {
 	words := nameWords(name)
 	n := len(words)

@@ -12,7 +12,7 @@ const (
 	maxCatchUp      = 200 // limit of missed intervals to process at once; enough to restore any share
 )
 
-// share admits a fraction of a class's requests, deterministically.
+// share admits a given fraction of one priority class's requests during load shedding, without randomness.
 type share struct {
 	fraction float64 // 0 to 1
 	credit   float64 // accumulated fraction of a request, below 1
@@ -31,7 +31,8 @@ func (s *share) take() bool {
 	return true
 }
 
-// advance sets the gate's time and calls adjustShares once for each elapsed interval. Time never moves backwards.
+// advance moves the load shedder's clock to now, and updates the admitted fractions once for each elapsed interval, up
+// to maxCatchUp times. The clock never moves backwards.
 func (g *Gate) advance(now time.Duration) {
 	g.now = max(g.now, now)
 	passed := int((g.now - g.intervalStart) / g.config.Interval)
@@ -102,7 +103,7 @@ func (g *Gate) restore() {
 	}
 }
 
-// Numbers is a snapshot of a gate's state, for metrics.
+// Numbers is a snapshot of the load shedder's state, for metrics.
 type Numbers struct {
 	Share   [classes]float64        // admitted fraction, 0 to 1
 	Waiting [classes]int            // queued requests

@@ -10,8 +10,8 @@ import (
 // Allocation is a named part of an event's stock with its own access rule.
 type Allocation = ledger.Allocation
 
-// Access rules of an allocation. An API key may buy from any allocation that the request names, unless the allocation's
-// rule is AccessNobody.
+// Access rules that control who may buy from an allocation (a reserved part of an event's stock). A caller with an API
+// key may buy from any allocation by naming it in the request, unless its rule is AccessNobody.
 const (
 	AccessEverybody = "everybody"
 	AccessCode      = "code"
@@ -19,15 +19,17 @@ const (
 	AccessNobody    = "nobody"
 )
 
-// AllAllocations returns the public allocation and the named ones, indexed by number.
+// AllAllocations returns the default "public" allocation followed by those that the organiser created. The slice is
+// indexed by allocation number.
 func (e *Event) AllAllocations() []Allocation {
 	return append([]Allocation{{No: stock.Public, Name: "public", Access: AccessEverybody}}, e.Allocations...)
 }
 
-// Open returns the mask of the allocations that have no access restriction.
+// Open returns a bit mask, by allocation number, of the allocations from which any buyer may buy.
 func (e *Event) Open() uint64 { return e.OpenTo(AccessEverybody) | stock.Public.Mask() }
 
-// OpenTo returns the mask of the named allocations with the given access rule.
+// OpenTo returns a bit mask, by allocation number, of the allocations that have the given access rule. It never
+// includes the default "public" allocation.
 func (e *Event) OpenTo(access string) (mask uint64) {
 	for _, a := range e.Allocations {
 		if a.Access == access {

@@ -162,9 +162,9 @@ func (s *Segment) Offered(c stock.Counts) stock.Counts {
 	return c
 }
 
-// Area returns a segment's counts, excluding stock without a price. For the primary segment of a split area it returns
-// the sum over the whole area, where capacity in transfer is treated as free. The known result is false if the counts
-// map lacks any of the area's segments.
+// Area returns the stock counts of segment no, excluding stock without a price. If no is the first (primary) segment of
+// an area that is sharded into several, Area sums all the shards, and counts capacity that is moving between them as
+// free. The known result is false if counts lacks a required segment.
 func (e *Event) Area(no stock.SegmentNo, counts map[stock.SegmentNo]stock.Counts) (sum stock.Counts, known bool) {
 	s := e.Segment(no)
 	if len(s.Shares) == 0 || counts[no].Named { // named allocations exist only in the primary segment
@@ -183,8 +183,9 @@ func (e *Event) Area(no stock.SegmentNo, counts map[stock.SegmentNo]stock.Counts
 	return sum, true
 }
 
-// Areas returns the entries of the counts map, excluding stock without a price. Each area has a single entry, under its
-// primary segment, which is summed from the second map. An area is omitted if the second map lacks any of its segments.
+// Areas returns counts with the shards of each area merged into one entry, and without stock that has no price. An
+// area's entry has the number of its first (primary) segment. Its sum is computed from the all parameter, and the area
+// is omitted if that map lacks any of its shards.
 func (e *Event) Areas(counts, all map[stock.SegmentNo]stock.Counts) map[stock.SegmentNo]stock.Counts {
 	out := make(map[stock.SegmentNo]stock.Counts, len(counts))
 	for no, c := range counts {

@@ -10,8 +10,8 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// withRow returns a copy of e updated from row. The row must have the same version, because prices and segments are
-// reused.
+// withRow returns a copy of e updated from its database row. The copy shares the prices and segments of e, so the row
+// must have the same version as e.
 func (e *Event) withRow(row *ledger.Event) *Event {
 	updated := *e
 	updated.Number, updated.ID, updated.Slug, updated.Name, updated.Venue = row.ID, row.UID, row.Slug, row.Name, row.Venue

@@ -45,8 +45,9 @@ type NewEvent struct {
 	ByOrganiser bool
 }
 
-// AreaShareDefault equals the size of the largest segment of seats. Areas and seats then put the same load on an owner,
-// and the same amount of stock is unavailable while a partition moves.
+// AreaShareDefault is the default maximum number of units per segment of an area; larger areas are sharded. It equals
+// the limit for seated segments, so that both kinds put the same load on an owner, and make the same amount of stock
+// unavailable while their partition moves.
 const AreaShareDefault = chart.SegmentSeats
 
 // CreateEvent stores an event with all its segments and seats, and returns its number. It does not refresh the cache.

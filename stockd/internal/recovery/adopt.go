@@ -50,7 +50,8 @@ func ReadLines(args []string, flag, path string) ([]Line, error) {
 	return input, nil
 }
 
-// Item is a lost payment or ticket to adopt, that is, to write back into the ledger.
+// Item is a payment or ticket that was lost in a ledger restore, with the function that writes it back into the ledger
+// ("adopts" it).
 type Item struct {
 	name  string
 	adopt func() (ledger.Adopted, error)

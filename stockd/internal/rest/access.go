@@ -20,9 +20,9 @@ const DefaultKeepAccess = 400 * 24 * time.Hour
 // of their own, so postponing the event extends them.
 func (s *Shared) AccessExpiry(ev *Event) time.Time { return ev.TicketsExpireAt().Add(s.KeepAccess) }
 
-// checkOrderToken verifies an order token or an order link. After AccessExpiry, only a newly issued link gives access
-// to the order. checkOrderToken does not read the ledger, so if the token is bound to an API key, the caller must also
-// call CheckCredential.
+// checkOrderToken verifies that text is a token or an unexpired link secret for order id. Once access to the event's
+// orders has expired (see AccessExpiry), only a newly issued link opens the order. checkOrderToken does not read the
+// ledger, so for a token bound to an API key, the caller must also call CheckCredential.
 func (s *Shared) checkOrderToken(text string, id uuid.UUID) error {
 	err := s.Tokens.Check(order.PurposeOrder, text, id)
 	if err == nil || s.IsBoundToken(order.PurposeOrder, text, id) {

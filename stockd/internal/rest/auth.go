@@ -79,8 +79,9 @@ func (s *Shared) RequireLivePass(r *http.Request, room string) (pass.Token, erro
 	return token, err
 }
 
-// isPassLive reports whether a verified pass has been neither released nor revoked. If an edge has signed the request
-// for the pass's visitor, the edge has just checked this. Otherwise isPassLive queries the node that owns the room.
+// isPassLive reports whether a verified pass has been neither released nor revoked. It returns true without a query if
+// the request carries an edge's signature for the pass's visitor, because the edge has just made the same check.
+// Otherwise it queries the node that owns the room.
 func (s *Shared) isPassLive(r *http.Request, room string, token *pass.Token) bool {
 	if r.Header.Get("X-Wr-Tid") == hex.EncodeToString(token.Tid[:]) && pass.Vouched(s.InternalKey, r.Header, s.Now()) {
 		return true

@@ -67,8 +67,9 @@ func (s *Shared) BindsToKey(c Credential) bool {
 	return c.KeyID() != NilID && !c.Buyer && s.Access != nil
 }
 
-// IssueToken returns a token for the holder of c, and its expiry. If the token is bound to an API key (see BindsToKey),
-// it expires no later than that key, or than the bound token with which c was authenticated.
+// IssueToken returns a token for the hold, order or ticket id, and its expiry, which is at most until. If the caller's
+// tokens are bound to an API key (see BindsToKey), the new token also expires no later than the key or token that
+// authenticated the caller.
 func (s *Shared) IssueToken(c Credential, purpose string, id uuid.UUID, until time.Time) (string, time.Time) {
 	switch {
 	case !s.BindsToKey(c):
@@ -151,8 +152,9 @@ func (s *Shared) RecordOrigin(ctx context.Context, id, key uuid.UUID) error {
 	return s.Access.KeyOriginInsert(ctx, id, key)
 }
 
-// EffectiveCredential returns a buyer's credential if c acts for the buyer, or if the API key of c opened the order.
-// Otherwise it returns c unchanged.
+// EffectiveCredential returns the credential under which to issue tokens and links for order id. If c acts for the
+// buyer, or if its API key created the order, the result is the buyer's credential, whose tokens stay valid after the
+// key is revoked. Otherwise the result is c.
 func (s *Shared) EffectiveCredential(ctx context.Context, c Credential, id uuid.UUID) (Credential, error) {
 	if !s.BindsToKey(c) {
 		return Credential{}, nil

@@ -19,8 +19,8 @@ type VenueBody struct {
 	Zone string // the event's time zone; a time_zone field in the body overrides it
 }
 
-// localTime locates a JSON string that holds a time without a UTC offset. The size field is the length of the string
-// token, and the rest field is the number of bytes that follow it in the body.
+// localTime records a time without a UTC offset in a JSON body, so that it can be replaced by an RFC 3339 timestamp.
+// The size field is the length of its string token, and the rest field is the number of bytes after that token.
 type localTime struct {
 	text, pointer string
 	size, rest    int

@@ -16,7 +16,8 @@ type Entitlement struct {
 	Code        *ledger.Code // the caller's sale code, or nil
 }
 
-// Entitlement returns the caller's entitlement for a request that names no allocation.
+// Entitlement returns what the caller may buy by default: the unrestricted allocations, plus those that the request's
+// sale code unlocks. It returns an error if that code is invalid.
 func (s *Shared) Entitlement(r *http.Request, ev *Event) (e Entitlement, err error) {
 	e.Allocations = ev.NodeEvent().Open()
 	if r.Header.Get(SaleCodeHeader) == "" {

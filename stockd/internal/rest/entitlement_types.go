@@ -6,8 +6,8 @@ import (
 	"ticketrush/stockd/node"
 )
 
-// FilterTypes returns the event with only the ticket types that the caller may buy. A sale code takes precedence over
-// an API key, because a shop that sells with its key forwards its buyer's code.
+// FilterTypes returns the event with only the ticket types that the caller may buy. If the request has both a sale code
+// and an API key, the code decides, because a shop that authenticates with its own key forwards its buyer's code.
 func (e Entitlement) FilterTypes(ev *Event, key *Key) *Event {
 	switch {
 	case e.Code != nil:

@@ -155,7 +155,7 @@ type PriceDoc struct {
 	Currency string `json:"currency"`
 }
 
-// SeatNamesDoc is the JSON form of the names of a seat or unit.
+// SeatNamesDoc holds the JSON fields that describe a seat or unit to a buyer: its section name, row and number.
 type SeatNamesDoc struct {
 	SectionName string `json:"section_name,omitempty"`
 	Row         string `json:"row,omitempty"`
@@ -163,7 +163,7 @@ type SeatNamesDoc struct {
 	Space       string `json:"space,omitempty"` // set for wheelchair and companion seats
 }
 
-// Values of SeatNamesDoc.Space.
+// Kinds of accessible seat, as reported in SeatNamesDoc.Space.
 const (
 	spaceWheelchair = "wheelchair"
 	spaceCompanion  = "companion"

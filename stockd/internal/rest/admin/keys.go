@@ -24,8 +24,9 @@ func Roles() []string {
 // keyNameMax is the maximum length, in characters, of an API key's name and of the name of the person who uses it.
 const keyNameMax = 100
 
-// objectID matches the ID of an event, order, hold or ticket. An API key must not have such a name. Audit entries about
-// a key use its name as their subject, so they could appear in the audit log of another organiser's event.
+// objectID matches the ID of an event, order, hold or ticket, which is forbidden as an API key's name. Audit log
+// entries about a key have its name as their subject. If the name were an object's ID, those entries could appear in
+// the audit log of another organiser's event.
 var objectID = regexp.MustCompile(`^(evt|ord|hold|tkt)_[0-9a-f-]{36}$`)
 
 type newKeyBody struct {

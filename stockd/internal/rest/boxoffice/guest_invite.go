@@ -261,7 +261,7 @@ func (g *guest) orderID() uuid.UUID {
 	return stock.NewCoordinatedID(stock.CoordinatorOf(g.hold.ID), g.hold.ID, g.hold.ID, "order")
 }
 
-// orderGuests commits the list, with one order per guest.
+// orderGuests commits the guest list to the ledger, creating one order for each guest's held seats.
 func (s *Server) orderGuests(ctx context.Context, in *invitation) error {
 	list := &in.list
 	list.Check = func(present []ledger.Guest) error {

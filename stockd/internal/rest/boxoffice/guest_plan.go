@@ -23,7 +23,8 @@ type seating struct {
 	free       map[stock.SeatID]*pool // nil for wheelchair and companion seats, which must be requested by name
 }
 
-// pool counts the free seats of one category in a segment, or the free units of an area.
+// pool tracks the stock that is still unassigned while a guest list is planned: the free seats of one category in a
+// segment, or the free units of an area.
 type pool struct {
 	segment  *node.Segment
 	category int16

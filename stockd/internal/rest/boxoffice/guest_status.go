@@ -133,7 +133,8 @@ const (
 	roleAbsence            // "Cancelled", "Refund status": yes means that the guest is absent
 )
 
-// These patterns match the phraseWords of a column heading, joined by spaces.
+// These patterns recognize guest list columns that state attendance, such as "RSVP", by their headings. They match a
+// heading in lower case, without accents and with its words separated by single spaces.
 var (
 	questionHeading = regexp.MustCompile(`^(will|can|are|do) you (be |able to |going to |plan to |planning to )*` +
 		`(attend|attending|come|coming|join us|joining us|make it|there)\b|^(kommst du|kommen sie)( zu.*)?$|` +

@@ -51,8 +51,8 @@ func siteOf(r *http.Request) (string, error) {
 	return site, nil
 }
 
-// guestsDoc returns the guests who have tickets, with order links issued for the caller's credential. If the door
-// parameter is true, it omits the links and e-mail addresses.
+// guestsDoc builds the response that lists the guests who have tickets, with order links issued under the credential
+// by. If door is true (the view for gate staff), it omits the links and e-mail addresses.
 func (s *Server) guestsDoc(ev *rest.Event, guests []ledger.Guest, site string, door bool,
 	by rest.Credential) GuestsDoc {
 	doc := GuestsDoc{Event: rest.PrefixEvent + ev.ID.String(), Guests: []GuestDoc{}}

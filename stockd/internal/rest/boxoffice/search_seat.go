@@ -79,9 +79,9 @@ func (p *seatQuery) key(name string) string {
 	return key
 }
 
-// within returns the row and seat keys to look up in a segment. They are the query's candidate keys that start with the
-// ID or name of the segment's section, with that prefix removed. A query that names no section applies to every
-// segment.
+// within returns the row-and-seat parts of the query to look up in seg. For each interpretation of the query that
+// starts with the ID or name of seg's section, the result contains the text after that prefix. A query that names no
+// section applies to every segment.
 func (p *seatQuery) within(seg *node.Segment) (rests []string) {
 	if p.anywhere != "" {
 		return []string{p.anywhere}
@@ -115,7 +115,8 @@ func (p *seatQuery) seats(ev *rest.Event) (seats []stock.SeatID) {
 	return seats
 }
 
-// unitSeatID is the inverse of rest.Unit.
+// unitSeatID converts n, the displayed number of a unit within a general admission area, to its SeatID. It is the
+// inverse of rest.Unit.
 func unitSeatID(seg *node.Segment, n int32) stock.SeatID {
 	if k := int32(len(seg.Shares)); k > 0 {
 		return stock.NewSeatID(seg.Shares[(n-1)%k], (n-1)/k+1)

@@ -52,7 +52,8 @@ func newAllocationDoc(ev *rest.Event, a node.Allocation, all ledger.Stock) alloc
 	return doc
 }
 
-// addSeats adds the seat labels of every allocation except the "public" one, and the states of all seats.
+// addSeats adds per-seat detail to the response: the state of every seat, and each allocation's seat labels. It lists
+// no labels for the default "public" allocation.
 func (doc *AllocationsDoc) addSeats(ev *rest.Event, all ledger.Stock) {
 	doc.Seats = map[string]string{}
 	for i := 1; i < len(doc.Allocations); i++ {

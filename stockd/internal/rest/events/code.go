@@ -42,8 +42,9 @@ func (s *Server) GetCode(w http.ResponseWriter, r *http.Request) error {
 	return rest.WriteJSON(w, http.StatusOK, doc)
 }
 
-// GetCodePlace handles POST /v1/events/{ev}/code/place. It exchanges a sale code for an access code, which lets the
-// buyer skip the waiting room's current queue. The room limits how many queue places the access code grants.
+// GetCodePlace handles POST /v1/events/{ev}/code/place. It exchanges a sale code, which the shop accepts, for an access
+// code, which the waiting room accepts and which lets the buyer skip the current queue. The room limits how many queue
+// places the access code grants.
 func (s *Server) GetCodePlace(w http.ResponseWriter, r *http.Request) error {
 	ev, code, err := s.eventWithCode(r)
 	if err != nil {

@@ -91,7 +91,8 @@ func (s *Server) CreateCodes(w http.ResponseWriter, r *http.Request) error {
 	return rest.WriteJSON(w, http.StatusCreated, doc)
 }
 
-// newBatch validates a body against the event and its existing codes. storeBatch generates the random codes.
+// newBatch validates a request for a batch of sale codes against the event and its existing codes, and returns the
+// batch to store. Random codes are generated later, by storeBatch.
 func (s *Server) newBatch(ctx context.Context, ev *rest.Event, b *codesBody) (*newBatch, error) {
 	if !ev.CancelledAt.IsZero() {
 		return nil, endProblem(ledger.ErrEventCancelled, "codes")

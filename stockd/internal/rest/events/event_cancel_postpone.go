@@ -138,7 +138,8 @@ func withNewTimes(ev *rest.Event, to node.EventTimes) rest.Event {
 	return next
 }
 
-// planPostponement validates a postponement like any other change, and returns the new times and the postponed event.
+// planPostponement applies the usual validation of event changes to a postponement request. It returns the new times
+// and a copy of the event that has them, and stores nothing.
 func (s *Server) planPostponement(ev *rest.Event,
 	b *postponementBody) (to node.EventTimes, next rest.Event, err error) {
 	switch {
