@@ -144,7 +144,8 @@ func (o *Outbox) dispatch(ctx context.Context) {
 	}
 }
 
-// nextDelay returns how long to wait after m before leasing the next mail.
+// nextDelay returns how long to wait after m before taking the next mail from the queue. It enforces the configured
+// send rate, slows down while the node is busy, and backs off while the SMTP server fails or rejects mail.
 func (o *Outbox) nextDelay(m *ledger.Mail) time.Duration {
 	if m.Outdated { // m is not sent, so do not delay the newer notice that is queued behind it
 		return dropDelay

@@ -22,7 +22,8 @@ type Requester struct {
 	mailboxMax int32 // maximum mails per address and day
 }
 
-// The kinds of requester.
+// The callers that can request a resend of tickets, with their rate limits: the buyer, staff, and an anonymous user of
+// the "lost tickets" form.
 var (
 	Buyer    = Requester{"buyer", 3, time.Hour, 10}
 	Staff    = Requester{"staff", 5, time.Hour, 30}

@@ -21,7 +21,7 @@ var embedded embed.FS
 // BuiltIn contains the default templates, which a template directory may override.
 var BuiltIn, _ = fs.Sub(embedded, "templates")
 
-// File names of the layouts.
+// File names of the templates for an email's HTML body and plain-text body.
 const (
 	htmlFile = "mail.html"
 	textFile = "mail.txt"
@@ -53,7 +53,7 @@ func (t *Templates) view(l Letter, sender, shop string) *view {
 	return v
 }
 
-// commonPlaceholders lists the placeholders that are allowed in every text.
+// commonPlaceholders lists the placeholders that every translated string of an email may contain.
 const commonPlaceholders = "{event} {name} {number}"
 
 func (t *Templates) translator(l *Letter) translate {
@@ -85,10 +85,11 @@ func (t *Templates) execute(name string, v *view) (_ string, err error) {
 	return out.String(), err
 }
 
-// organisersMax limits the number of organisers for which a layout is validated.
+// organisersMax limits the number of organiser names with which validateLayout test-renders an email template.
 const organisersMax = 200
 
-// quotedText matches string literals, which a layout may compare with .Organiser.
+// quotedText matches the string literals in an email template. Any of them may be an organiser name on which the
+// template branches, so validateLayout test-renders the template with them as .Organiser.
 var quotedText = regexp.MustCompile(`"([^"\n]*)"|` + "`([^`\n]*)`")
 
 // validateLayout test-renders a layout template with minimal and with complete data, for each kind of email and each

@@ -16,10 +16,12 @@ const (
 	admissionsTimeout = 500 * time.Millisecond
 )
 
-// Admissions returns the check-ins that this node shares with its peers.
+// Admissions returns this node's in-memory record of ticket check-ins. Nodes replicate it to each other, so that they
+// can detect duplicate scans and restore check-ins if the ledger loses commits.
 func (n *Node) Admissions() *admission.Memory { return &n.admissions }
 
-// shareAdmissions sends entries to all gossip members in parallel, and returns the responses that arrive in time.
+// shareAdmissions replicates ticket check-ins to all other cluster nodes in parallel. It returns the responses that
+// arrive before the timeout, which report conflicting check-ins.
 func (n *Node) shareAdmissions(ctx context.Context, entries []admission.Entry) [][]admission.Entry {
 	ctx = context.WithoutCancel(ctx) // a cancelled request must not look like one without conflicts
 	members := n.gossip.Members()

@@ -8,8 +8,8 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// announcements queues newly served partitions for broadcast to peers. Delivery is best effort, because every node also
-// polls the ledger for owners.
+// announcements queues the partitions that this node has started serving, for broadcast to the other nodes, which
+// update their routing tables. Delivery is best effort, because every node also polls the ledger for owners.
 type announcements struct {
 	mu    sync.Mutex
 	parts []owner.PartEpoch

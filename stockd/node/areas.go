@@ -15,7 +15,8 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// areaState is this node's state for areas that are split into several segments.
+// areaState tracks this node's transfers of free capacity between the segments of large general admission areas, which
+// are sharded so that several nodes can sell them.
 type areaState struct {
 	mu             sync.Mutex
 	consolidations map[segmentKey]*consolidation // by primary segment
@@ -25,7 +26,8 @@ type areaState struct {
 	lastScan    time.Time
 }
 
-// consolidation tracks the transfer of an area's free units to its primary segment. mu is held while it runs.
+// consolidation tracks the gathering of a sharded area's free units in its first (primary) segment, for requests that
+// need them in one segment. mu is held while the transfers run.
 type consolidation struct {
 	mu       sync.Mutex
 	began    time.Time
@@ -116,7 +118,8 @@ func (n *Node) finishAbandonedTransfers() {
 	}
 }
 
-// areaWorld gives owner.Area and owner.Move access to the cluster.
+// areaWorld adapts a Node to the interfaces through which owner.Area (holds in sharded areas) and owner.Move (moves
+// between allocations) reach other nodes and the ledger.
 type areaWorld struct{ *Node }
 
 func (n *Node) area(e *Event, home *Segment) owner.Area {
@@ -182,9 +185,9 @@ func (n areaWorld) Gather(_ context.Context, a owner.Area) (whole bool) {
 	return g.complete
 }
 
-// DoInArea creates a hold in any segment of the area with the given primary segment; see owner.Area. The command
-// function returns the hold command for a segment. While part of the area is unreachable, DoInArea returns *ErrMoving
-// instead of reporting that nothing is free.
+// DoInArea creates a hold in a general admission area that may be sharded over several segments; see owner.Area. The
+// home parameter is the area's first segment, and command builds the hold command for whichever segment is tried. While
+// part of the area is unreachable, DoInArea returns *ErrMoving instead of reporting that nothing is free.
 func (n *Node) DoInArea(ctx context.Context, event stock.EventID, home stock.SegmentNo,
 	command func(stock.SegmentNo) stock.Command) (stock.Answer, error) {
 	e, ok := n.eventByNumber(ctx, event)

@@ -191,7 +191,8 @@ func (b *availability) await(ctx context.Context, no stock.SegmentNo, seq int64)
 	}
 }
 
-// parseVersion returns the version in a delta ID, or 0 if b did not issue the ID.
+// parseVersion returns the version number in a Delta's ID. It returns 0 if the ID is malformed or was not issued by b,
+// for example because it comes from another node or from before a restart.
 func (b *availability) parseVersion(id string) int64 {
 	incarnation, number, ok := strings.Cut(id, ".")
 	if !ok || incarnation != b.incarnation {
@@ -248,8 +249,9 @@ type availabilityDoc struct {
 	Segments []owner.SegmentState `json:"segments"`
 }
 
-// poll implements the long poll of a replica. It blocks until the version or the mask of waitlisted categories differs
-// from the replica's, or until the wait times out. It returns the changes after the replica's version.
+// poll serves the long poll with which another node replicates b. The since and awaited parameters are that node's
+// current version and its mask of the categories that have a waitlist. poll blocks until either differs from b's or the
+// wait times out, and returns the changes after since.
 func (b *availability) poll(ctx context.Context, since, awaited string, wait time.Duration) availabilityDoc {
 	timer := time.NewTimer(wait)
 	defer timer.Stop()

@@ -18,7 +18,8 @@ const (
 	rejectionsMax = 4096
 )
 
-// rejection identifies a segment that had no seats for one kind of request.
+// rejection records that a segment recently had no suitable seats for one kind of best-available request, so that
+// similar requests try that segment last.
 type rejection struct {
 	key     bestKey
 	segment stock.SegmentNo
@@ -55,7 +56,8 @@ func (b *availability) expireRejections(now time.Time) {
 	maps.DeleteFunc(b.rejections, func(_ rejection, at time.Time) bool { return now.Sub(at) >= rejectionTTL })
 }
 
-// sortRejectedLast returns a copy of list in which the segments that rejected key come last. b.mu must be held.
+// sortRejectedLast returns a copy of list with the segments moved to the end that recently had no seats for the kind of
+// request that key describes. b.mu must be held.
 func (b *availability) sortRejectedLast(key bestKey, list []stock.SegmentNo) []stock.SegmentNo {
 	var first, last []stock.SegmentNo
 	for _, no := range list {

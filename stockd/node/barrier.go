@@ -15,9 +15,9 @@ const (
 	witnessTimeout = 300 * time.Millisecond // for the single attempt made if the server is already verified
 )
 
-// runBarrier checks the ledger for lost commits after each reset of the database connections. Until the check passes,
-// only the probe (the session's own connection) can reach the ledger, so the node claims no partition and starts no
-// hold, payment or ticket.
+// runBarrier checks the ledger for lost commits, which a Postgres failover can cause, after each reset of the database
+// connections. Until the check passes, all connections are blocked except the one that renews the node's session
+// (lease). The node therefore claims no partition and starts no hold, payment or ticket.
 func (n *Node) runBarrier() {
 	conns := n.store.server.Connections()
 	for wasConfirmed := false; ; {
@@ -91,8 +91,8 @@ func (n *Node) passBarrier() error {
 	return nil
 }
 
-// checkOwnSession runs a check for lost commits that writes the last session's row, whether or not that session is
-// still alive.
+// checkOwnSession checks the ledger for lost commits and then rewrites the row of this node's most recent session
+// (lease), even if that session has expired. It returns errNoSession if there is no such row.
 func (n *Node) checkOwnSession() (checkResult, error) {
 	if n.marks.own().Session.ID == 0 {
 		return checkResult{}, errNoSession
@@ -106,8 +106,8 @@ func (n *Node) checkOwnSession() (checkResult, error) {
 	return result, err
 }
 
-// collectMarks requests the commit marks of all witnesses (nodes that may know of lost commits) in parallel. Unless the
-// once parameter is true, it retries for witness.MaxWait.
+// collectMarks requests, in parallel, the last acknowledged commits (commit marks) of every node that may know of a
+// commit that the ledger has lost. Unless once is true, it retries unresponsive nodes for up to witness.MaxWait.
 func (n *Node) collectMarks(once bool) (*witness.Barrier, error) {
 	ctx, cancel := n.probeContext()
 	sessions, err := n.probe.Witnesses(ctx)

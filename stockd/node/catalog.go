@@ -34,7 +34,8 @@ const (
 	AccessNobody    = catalog.AccessNobody
 )
 
-// AreaShareDefault is the default of NewEvent.AreaShare. It equals the size of the largest segment of seats.
+// AreaShareDefault is the default of NewEvent.AreaShare, the maximum number of general admission units per segment. It
+// equals the maximum number of seats per segment.
 const AreaShareDefault = catalog.AreaShareDefault
 
 var (

@@ -46,7 +46,7 @@ func (n *Node) followCatalog() {
 	}
 }
 
-// postSegments sends the core the list of segments that it should keep in memory.
+// postSegments sends the node's state machine (owner.Core) the list of segments that it should keep in memory.
 func (n *Node) postSegments() {
 	n.post(owner.Segments{All: catalog.ActiveSegments(n.Catalog(), n.Now())})
 }

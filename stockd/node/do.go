@@ -294,7 +294,8 @@ func (n *Node) findInLedger(ctx context.Context, hold uuid.UUID) (stock.HoldView
 	return view, true, nil
 }
 
-// StalePins returns up to limit pins in this node's partitions that are older than age.
+// StalePins returns up to limit reservations in this node's partitions that have been pinned to a payment attempt for
+// longer than age.
 func (n *Node) StalePins(age time.Duration, limit int) (pins []owner.StalePin) {
 	n.withCore(func(c *owner.Core) { pins = c.StalePins(n.Now().Add(-age).UnixMilli(), limit) })
 	return pins

@@ -55,8 +55,8 @@ func (n *Node) load(e owner.Load) {
 	n.post(owner.Loaded{Parts: built})
 }
 
-// loadSegments loads segments into partitions that are already served: those of new events, and of past events on
-// demand.
+// loadSegments loads additional segments from the ledger into partitions that this node already serves. It is needed
+// when an event is created, and when a request concerns a past event that is no longer in memory.
 func (n *Node) loadSegments(e owner.LoadSegments) {
 	ctx, cancel := context.WithTimeout(n.ctx, 30*time.Second)
 	defer cancel()

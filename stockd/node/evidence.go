@@ -19,9 +19,9 @@ const (
 	evidenceTimeout = 5 * time.Minute
 )
 
-// evidence holds the pinned and sold seats that were in memory when the ledger may have lost commits. They are kept for
-// as long as sales are halted, because with two Postgres primaries the node does not know which one the operator will
-// keep.
+// evidence is a copy of the pinned and sold seats that the node had in memory when the ledger may have lost commits. It
+// is compared with the ledger to find lost sales. The copy is kept while sales are halted, because after a split brain
+// the node cannot know which Postgres primary the operator will keep.
 type evidence struct {
 	wake chan struct{}
 
@@ -99,7 +99,8 @@ func (n *Node) protectEvidence(in owner.Input) {
 	}
 }
 
-// runEvidence writes the captured sales to the ledger whenever a report is due, and retries until that succeeds.
+// runEvidence is the worker that records lost sales in the ledger after a possible loss of commits. It calls
+// reportEvidence whenever it is woken, and retries until the call succeeds.
 func (n *Node) runEvidence() {
 	for {
 		select {
@@ -114,8 +115,8 @@ func (n *Node) runEvidence() {
 	}
 }
 
-// reportEvidence stores the captured sales that the ledger lacks, if a report is due. It then frees the in-memory copy
-// unless sales are halted.
+// reportEvidence compares the ledger with the sales that were copied from memory after a possible loss of commits, if
+// that comparison is pending, and records the missing ones as evidence. It then frees the copy unless sales are halted.
 func (n *Node) reportEvidence() error {
 	e := &n.evidence
 	e.mu.Lock()

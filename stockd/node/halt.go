@@ -22,7 +22,8 @@ type lossState struct {
 	last     ledgerView
 }
 
-// ledgerView is the state of the ledger that a node's memory was loaded from.
+// ledgerView identifies the database from which a node loaded its in-memory stock. The node compares views to detect a
+// restore, failover or halt that requires a reload.
 type ledgerView struct {
 	id         uuid.UUID
 	generation int64

@@ -7,8 +7,8 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// message is an item in the loop's inbox: either an input with an optional reply channel, or a function to run on the
-// core.
+// message is an item in the inbox of the event loop that drives the state machine (owner.Core). It is either an input
+// with an optional reply channel, or a function to call with the state machine.
 type message struct {
 	in    owner.Input
 	reply chan<- owner.Reply
@@ -95,7 +95,8 @@ func (n *Node) step(in owner.Input, mono time.Duration, waiters map[uint64]chan<
 	n.promiseUntil.Store(int64(n.core.PromiseUntil()))
 }
 
-// execute starts an effect without waiting for it.
+// execute starts an action that the state machine (owner.Core) has requested, such as a flush or a partition claim. It
+// does not wait for the action to complete.
 func (n *Node) execute(effect owner.Effect) {
 	switch e := effect.(type) {
 	case owner.SendFlush:
@@ -131,7 +132,8 @@ func (n *Node) execute(effect owner.Effect) {
 	}
 }
 
-// goWithPermit runs work in a new goroutine once one of the claimPermits is free.
+// goWithPermit runs work in a new goroutine, under the semaphore that limits concurrent partition claims, loads and
+// releases to claimPermits.
 func (n *Node) goWithPermit(work func()) {
 	n.tasks.Go(func() {
 		select {

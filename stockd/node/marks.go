@@ -19,7 +19,8 @@ import (
 // state file.
 const marksEvery = 250 * time.Millisecond
 
-// marks makes a witness.Tracker safe for concurrent use.
+// marks tracks the last commits that the ledger acknowledged to this node and to others, so that lost commits can be
+// detected after a failover. It wraps a witness.Tracker and is safe for concurrent use.
 type marks struct {
 	mu      sync.Mutex
 	tracker *witness.Tracker
@@ -78,7 +79,8 @@ func (m *marks) receive(doc *marksDoc) (serverChanged bool) {
 	return true
 }
 
-// marksDoc is the request and the response of POST /internal/v1/marks.
+// marksDoc is the request and the response of POST /internal/v1/marks, with which nodes exchange their last
+// acknowledged commits (commit marks) to detect commits that the ledger has lost.
 type marksDoc struct {
 	Cluster string          `json:"cluster"`
 	From    string          `json:"from"`
@@ -145,9 +147,9 @@ func (n *Node) sendMarks(timeout time.Duration) {
 	requests.Wait()
 }
 
-// requestMarks fetches and merges all commit marks of another node, and returns the ID of that node's process. It sends
-// this node's marks only to gossip members: a copy of a ledger also lists the nodes of the original, and must not halt
-// their sales.
+// requestMarks fetches and merges the last acknowledged commits (commit marks) that node w knows of, and returns the ID
+// of w's process. It sends this node's marks only if w is a member of this cluster. A cluster that runs on a copy of a
+// database also finds the original cluster's nodes there, and its marks would make them halt sales.
 func (n *Node) requestMarks(ctx context.Context, w witness.Witness, member bool) (uuid.UUID, error) {
 	in, out := n.marksDoc(), marksDoc{}
 	if member {

@@ -70,7 +70,8 @@ const (
 	trustAfter = time.Second
 )
 
-// followHealth sets this node's Away flag in the gossip while its session is unconfirmed.
+// followHealth advertises through gossip (the Away flag) when the ledger stops confirming this node's session (lease),
+// so that other nodes can take over its partitions. It clears the flag once the session is confirmed again.
 func (n *Node) followHealth() {
 	tick := time.NewTicker(healthEvery)
 	defer tick.Stop()

@@ -70,7 +70,8 @@ func (n *Node) FinishMoves(ctx context.Context, event stock.EventID) error {
 	return err
 }
 
-// Moved implements owner.MoveWorld.
+// Moved returns the progress of an allocation move: the quantity moved in each segment that has completed its step. It
+// implements owner.MoveWorld.
 func (n areaWorld) Moved(ctx context.Context, move uuid.UUID) (map[stock.SegmentNo]int32, error) {
 	steps, err := n.store.moves.MoveSteps(ctx, move)
 	moved := make(map[stock.SegmentNo]int32, len(steps))

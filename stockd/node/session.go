@@ -30,7 +30,8 @@ func (n *Node) runSessions() {
 	}
 }
 
-// probeContext returns the context for one use of the probe connection. A timeout resets all connections.
+// probeContext returns the context for one operation on the probe, the database connection reserved for session
+// renewals and checks for lost commits. If the operation times out, all database connections are reset.
 func (n *Node) probeContext() (context.Context, context.CancelFunc) {
 	return context.WithTimeout(n.ctx, max(n.cfg.SessionTTL/2, time.Second))
 }
@@ -101,8 +102,8 @@ func (n *Node) syncClock() error {
 	return n.readClock(ctx)
 }
 
-// sessionWrite writes a session row, given the last one that was acknowledged. It returns the zero Session if it
-// wrote nothing.
+// sessionWrite opens, renews or ends the node's session (lease) in the ledger. The last parameter is the session as
+// last acknowledged by the ledger. The written result is zero if nothing was written.
 type sessionWrite func(ctx context.Context, last witness.Session) (written witness.Session, alive bool, err error)
 
 // checkResult is the outcome of a check for lost commits.
@@ -115,8 +116,9 @@ type checkResult struct {
 
 var errConnectionsReset = errors.New("the connections to the ledger were reset")
 
-// check detects lost commits. It compares all known commit marks with the ledger, halts sales if one is missing, and
-// only then writes the session row. In the opposite order, the write could replace a lost renewal and hide the loss.
+// check detects commits that the ledger has lost. It looks up the last acknowledged commits of all known nodes in the
+// ledger, and halts sales if one is missing. Only then does it call write to update the node's session row, because the
+// update could overwrite the evidence that an earlier session renewal was lost.
 func (n *Node) check(write sessionWrite) (result checkResult, err error) {
 	n.loss.checking.Lock()
 	defer n.loss.checking.Unlock()

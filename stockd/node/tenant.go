@@ -9,8 +9,8 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// Tenant is a service whose state is sharded by the same partitions and epochs as the stock. The node calls its methods
-// in the order of the ownership changes. Begin and End must not block.
+// Tenant is a service, such as the waiting rooms, that runs inside a node and shards its state by the node's
+// partitions. The node notifies it, in order, whenever it gains or loses partitions. Begin and End must not block.
 type Tenant interface {
 	// Begin is called when the node starts serving partitions under a session.
 	Begin(session int64, parts []owner.PartEpoch)
@@ -29,7 +29,8 @@ type Tenant interface {
 // Attach sets the node's tenant. Call it after Open, and before Start and InternalHandler.
 func (n *Node) Attach(t Tenant) { n.tenant = t }
 
-// Rooms sets the partitions that contain waiting rooms, across the whole cluster.
+// Rooms informs the node which of the cluster's partitions host waiting rooms, so that it gives them the same priority
+// in claims and handovers as partitions with stock.
 func (n *Node) Rooms(parts []stock.PartitionID) { n.post(owner.Rooms{Parts: parts}) }
 
 // Fenced notifies the node that the ledger rejected a tenant's write because the given epoch of the partition is stale.

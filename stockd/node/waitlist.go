@@ -54,7 +54,7 @@ func (a *waitlistState) report(s *owner.SegmentState) {
 	a.list.Report(r)
 }
 
-// Awaited returns the mask of an event's categories that have waiting visitors. It does no I/O.
+// Awaited returns the bit mask of an event's price categories for which visitors are on the waitlist. It does no I/O.
 func (n *Node) Awaited(event stock.EventID) uint64 {
 	b := n.availability.get(event)
 	if now := time.Now(); now.UnixMilli()-b.used.Load() > keepAliveEvery.Milliseconds() {
@@ -63,8 +63,9 @@ func (n *Node) Awaited(event stock.EventID) uint64 {
 	return b.awaited.Load()
 }
 
-// Turn sends a message to an event's waitlist and returns the decision. The known result is false if the node that runs
-// the waitlist is unreachable; the caller should then attempt the hold as if the waitlist were empty.
+// Turn sends a request or notification to an event's waitlist, and returns the waitlist's decision on whether the
+// visitor may attempt a hold now. The known result is false if the node that runs the waitlist is unreachable; the
+// caller should then attempt the hold as if the waitlist were empty.
 func (n *Node) Turn(ctx context.Context, event stock.EventID, w returns.Message) (turn returns.Turn, known bool) {
 	node, self := n.EventNode(event)
 	if self {

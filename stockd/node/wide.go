@@ -71,8 +71,9 @@ func (n *Node) logWideError(hold uuid.UUID, err error) {
 	}
 }
 
-// holdLeg sends a sub-hold's command to its owner. In a split area the sub-hold uses the primary segment, and the area
-// is consolidated if that has too few units.
+// holdLeg sends the command for one segment of a multi-segment hold to that segment's owner. In a sharded area the
+// command targets the first (primary) segment. If that has too few free units, holdLeg gathers units there from the
+// area's other segments and retries.
 func (n *Node) holdLeg(ctx context.Context, step owner.WideStep) (stock.Answer, owner.Problem) {
 	cmd := *step.Leg
 	if step.Wait > 0 {

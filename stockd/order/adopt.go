@@ -15,7 +15,8 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// Sale describes what a payment pays for. It is enough to rebuild the order and its ticket IDs.
+// Sale describes the order and seats that a payment pays for. It is stored with the payment provider, so that the order
+// and its ticket IDs can be rebuilt if the ledger loses them.
 type Sale struct {
 	Event   uuid.UUID
 	Order   uuid.UUID

@@ -40,7 +40,8 @@ func DeskMethod(p *ledger.Payment) string {
 	return ""
 }
 
-// boxOfficePayment builds the payment for an order's open or next attempt. MethodFree uses the free provider.
+// boxOfficePayment builds the record of a box office payment for o. It uses the order's payment attempt in progress, or
+// the next one if the order still awaits payment. MethodFree yields a zero payment with the provider steps.Free.
 func boxOfficePayment(o *ledger.Order, key uuid.UUID, method string) ledger.Payment {
 	attempt := o.Attempt
 	if o.State == PendingPayment {

@@ -63,7 +63,8 @@ func IdempotentRequest(r *http.Request, scope uuid.UUID, operation, target strin
 	return stock.Request{Scope: scope, Key: key, Fingerprint: sum}, err
 }
 
-// RequestID derives a UUID from a request's idempotency scope and key.
+// RequestID derives a UUID from a request's idempotency key and the key's scope (namespace). Retries get the same UUID,
+// so it can identify the request, or the resource that it creates, in the ledger.
 func RequestID(r stock.Request) uuid.UUID {
 	h := sha256.New()
 	h.Write(r.Scope[:])

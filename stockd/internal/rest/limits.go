@@ -29,19 +29,20 @@ const (
 	DocumentMax     = 100 // letters and digits
 )
 
-// DimensionNames maps the dimensions of purchase limits to their names in the API.
+// DimensionNames maps each kind of purchase limit (per visitor, account, identity document, sale code, or buyer within
+// a batch of codes) to its name in the API. "tid" is the visitor ID.
 var DimensionNames = map[stock.Dimension]string{stock.DimensionTid: "tid", stock.DimensionAccount: "account",
 	stock.DimensionDocument: "document", stock.DimensionCode: "code", stock.DimensionCodeBuyer: "code_buyer"}
 
-// limitSubjects holds, for each kind of purchase limit, the start of the error message for a buyer who has already used
-// part of the limit.
+// limitSubjects holds the opening words, such as "Your account has", of the error message that reports how much of a
+// purchase limit a buyer has already used. It is keyed by the kind of limit.
 var limitSubjects = map[stock.Dimension]string{stock.DimensionTid: "You have",
 	stock.DimensionAccount:  "Your account has",
 	stock.DimensionDocument: "One of the documents has", stock.DimensionCode: "This code was used for",
 	stock.DimensionCodeBuyer: "With such codes you have"}
 
-// limitUnits holds, for each kind of purchase limit, the unit to use in error messages that state only the limit
-// itself.
+// limitUnits holds the words that follow the number when an error message states a purchase limit, as in "8 tickets per
+// visitor". It is keyed by the kind of limit.
 var limitUnits = map[stock.Dimension]string{
 	stock.DimensionTid: "tickets per visitor", stock.DimensionAccount: "tickets per account",
 	stock.DimensionDocument: "tickets per document", stock.DimensionCode: "tickets with this code",

@@ -12,7 +12,8 @@ import (
 // SaleCodeHeader carries a buyer's sale code.
 const SaleCodeHeader = "X-Sale-Code"
 
-// Length limits of a sale code, in letters and digits. Ten random characters are harder to guess than an access code.
+// Length limits of a sale code, in letters and digits. The minimum resists guessing: ten random characters are harder
+// to guess than a waiting room's access code (a code for skipping the queue).
 const (
 	SaleCodeMin = 10
 	SaleCodeMax = 40

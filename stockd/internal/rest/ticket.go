@@ -40,14 +40,15 @@ func (s *Shared) CheckTicketToken(text string, id uuid.UUID) error {
 	return s.Tokens.Check(order.PurposeTicket, text, id)
 }
 
-// Values of the ticket rule for holder names.
+// Values of the event setting that determines whether tickets are personalized with their holder's name.
 const (
 	NamesNone     = "none"
 	NamesOptional = "optional"
 	NamesRequired = "required"
 )
 
-// TTLBody is the body of a request for a ticket offer or an order link.
+// TTLBody is the body of a request that creates a ticket transfer offer or a link to an order. It sets how many seconds
+// the offer or link is valid.
 type TTLBody struct {
 	TTL *int64 `json:"ttl_s,omitempty"`
 }

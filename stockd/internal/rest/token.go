@@ -34,7 +34,8 @@ func TicketToken(r *http.Request, ticket uuid.UUID) string {
 	return tokenOf(r, "X-Ticket-Token", PrefixTicket+ticket.String())
 }
 
-// SentTokens returns the values of a header, and of the cookies whose names have a prefix.
+// SentTokens returns the unverified tokens in a request: all values of the given header, followed by the values of the
+// cookies whose names start with prefix.
 func SentTokens(r *http.Request, header, prefix string) []string {
 	texts := slices.Clone(r.Header.Values(header))
 	for _, cookie := range r.Cookies() {
@@ -72,7 +73,8 @@ func (s *Shared) ClearTokenCookie(w http.ResponseWriter, r *http.Request, id str
 		SameSite: http.SameSiteLaxMode, MaxAge: -1})
 }
 
-// TokenSubject returns the order or ticket of a token or link, even of one that is no longer valid.
+// TokenSubject returns the ID of the order or ticket for which a signed token or order link was issued. It also accepts
+// expired ones, so the result is not an authorization.
 func (s *Shared) TokenSubject(purpose, text string) (uuid.UUID, bool) {
 	if id, err := s.Tokens.Verify(purpose, text); err == nil {
 		return id, true

@@ -14,7 +14,8 @@ import (
 	"ticketrush/stockd/table"
 )
 
-// Limits of the uploads of one node: charts, guest lists, code lists and event changes.
+// Per-node limits that bound the memory used by concurrent uploads of seating charts, guest lists, code lists and event
+// changes.
 const (
 	UploadBytesMax  = 4 * ChartBodyMax // total size of the bodies in memory
 	UploadsParsed   = 2                // concurrent parsers

@@ -42,8 +42,8 @@ func (t *printer) checks(all []draw.Check) {
 	}
 }
 
-// places prints the queue rank and ordinal of each of the given visitor IDs. The report has no such entries if the
-// draw's list is corrupt.
+// places prints the result of the draw for each of the given visitor IDs: the visitor's queue rank and position
+// ("number 5 of 100"), or that they did not take part. It prints nothing if the draw's list of visitors is corrupt.
 func (t *printer) places(r *draw.Report, tids []draw.Tid) {
 	for _, p := range r.Places[:min(len(tids), len(r.Places))] {
 		if p.Member {
@@ -68,8 +68,8 @@ func (t *printer) receipts(r *draw.Report, receipts []namedReceipt) {
 	}
 }
 
-// log prints the results of checking the room's log, and the number of log entries of each kind. The counts reveal any
-// queue places that the operator granted manually.
+// log prints the results of verifying the room's transparency log, and the number of log entries of each kind. The
+// counts reveal any queue places that the operator granted manually.
 func (t *printer) log(r *openlog.Report) {
 	t.checks(r.Checks)
 	var kinds []string

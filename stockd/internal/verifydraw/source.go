@@ -22,7 +22,7 @@ type drawSource struct {
 	name string
 }
 
-// logSource reads a room's log from a directory or from a URL that ends with a slash.
+// logSource reads a waiting room's transparency log from a directory or from a URL that ends with a slash.
 type logSource struct {
 	ctx  context.Context
 	name string

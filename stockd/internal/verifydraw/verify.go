@@ -64,7 +64,8 @@ func (v *Request) Run(ctx context.Context, out io.Writer) error {
 	return t.printVerdict()
 }
 
-// verifyInput holds the parsed key, checkpoints, receipts and visitor IDs of a Request.
+// verifyInput holds the parsed inputs of a Request: the room's public key, earlier checkpoints of its transparency log,
+// receipts (proofs of a visitor's rank), and the visitor IDs to look up.
 type verifyInput struct {
 	key      note.Verifier
 	seen     []openlog.Checkpoint
@@ -149,7 +150,8 @@ func readVerifier(key string) (note.Verifier, error) {
 	return v, nil
 }
 
-// verifyLog verifies the room's log and checks the draw against it.
+// verifyLog verifies the room's transparency log and checks the draw against it. If log is nil, it reports the check as
+// skipped.
 func (v *Request) verifyLog(t *printer, log *logSource, report *draw.Report, in verifyInput) error {
 	if log == nil {
 		t.check("log", draw.Check{Skipped: true,

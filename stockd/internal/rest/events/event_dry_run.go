@@ -10,8 +10,9 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// dryOrKeyed reports whether a write is a dry run. Any other write must have an Idempotency-Key. A dry run without that
-// header is safe during an upgrade: an older node ignores dry_run, but rejects the request for the missing header.
+// dryOrKeyed reports whether a write request is a dry run. If it is not, dryOrKeyed requires an Idempotency-Key header.
+// A dry run that omits the header is safe during a rolling upgrade: an older node, which ignores dry_run, rejects the
+// request for the missing header instead of executing it.
 func dryOrKeyed(r *http.Request) (dry bool, err error) {
 	if dry, err = rest.IsDryRun(r); err == nil && !dry {
 		_, err = rest.IdempotencyKey(r)
@@ -19,8 +20,8 @@ func dryOrKeyed(r *http.Request) (dry bool, err error) {
 	return dry, err
 }
 
-// checkCategories rejects the "categories" field, except in a dry run that uses it instead of a seating chart that has
-// not been imported yet.
+// checkCategories rejects the "categories" field unless the request is a dry run without a seating chart. The field
+// lets a client validate an event before its chart has been imported.
 func (b *EventBody) checkCategories(dry bool) error {
 	if b.Categories != nil && (!dry || b.Chart != "" || len(b.Categories) > stock.CategoriesMax) {
 		return problem.InvalidField("/categories",

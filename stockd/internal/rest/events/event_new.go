@@ -225,9 +225,8 @@ func seconds(n *int64, otherwise int64) time.Duration {
 	return time.Duration(*n) * time.Second
 }
 
-// contradictions returns a field error for each event setting that conflicts with another. Events created by earlier
-// releases may have such settings, so callers ignore these errors when a create request for an existing event is
-// repeated.
+// contradictions returns a field error for each event setting that conflicts with another. Callers ignore these errors
+// when they handle a retry for an event that already exists, because earlier releases accepted such settings.
 func (s *Server) contradictions(ev *rest.Event) (f problem.FieldErrors) {
 	checkTimes(ev, &f)
 	if ev.Limits[stock.DimensionTid] > 0 && ev.Room == "" {

@@ -25,8 +25,8 @@ type priceName struct {
 	Type     rest.Text `json:"type"`
 }
 
-// find returns the event's price with this name, or one with zero amounts if there is none. It adds an error to f for
-// an unknown category or type.
+// find returns the event's price for p's category and ticket type, or a price with zero amounts if there is none. If
+// the category or type is unknown, it adds an error to f under the JSON pointer at.
 func (p priceName) find(ev *rest.Event, at string, f *problem.FieldErrors) node.Tier {
 	category, typ := rest.IndexText(ev.Categories, string(p.Category)), rest.IndexText(ev.Types, string(p.Type))
 	if category < 0 {

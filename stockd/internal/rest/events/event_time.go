@@ -82,8 +82,9 @@ func (b *EventBody) warnOfOffsets(ev *rest.Event, warn func(string, ...any)) {
 	}
 }
 
-// keptTimeWarnings returns a warning for each time in a repeated create request that differs from the stored event.
-// These times can be edited after creation, so the request still counts as a retry and the stored times are kept.
+// keptTimeWarnings compares the times in a retried create request (sent) with those of the stored event (ev), and warns
+// that each differing time keeps its stored value. A difference is not an error, because these times can be edited
+// after creation.
 func keptTimeWarnings(ev *rest.Event, sent *rest.Event) (list []string) {
 	for _, m := range []struct {
 		name      string

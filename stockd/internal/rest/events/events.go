@@ -235,7 +235,8 @@ func sameEvent(ev *rest.Event, o *newEvent) bool {
 		slices.EqualFunc(ev.Types, o.Types, rest.SameText) && slices.Equal(tiers(ev.Tiers), tiers(o.Tiers))
 }
 
-// ifMatch returns the event version in the If-Match header. It may be newer than this node's catalog.
+// ifMatch parses the If-Match header and returns the event version on which the client based its change, for optimistic
+// locking. That version may be newer than ev, because this node's cached catalog can lag.
 func ifMatch(r *http.Request, ev *rest.Event) (int32, error) {
 	text := r.Header.Get("If-Match")
 	if text == "" {

@@ -145,7 +145,8 @@ func (b *moveBody) resolvePlaces(ev *rest.Event, sel *selection, f *problem.Fiel
 	}
 }
 
-// markFound reports whether the map contains the name, and if so sets its value to true.
+// markFound reports whether name is a key of names, the section or row names that a move request selects. If so, it
+// sets the entry to true to record that the event has such a section or row.
 func markFound(names map[string]bool, name string) bool {
 	name = rest.Text(name).String()
 	_, ok := names[name]
@@ -155,8 +156,8 @@ func markFound(names map[string]bool, name string) bool {
 	return ok
 }
 
-// steps returns one move step for each segment that has selected stock. Seated segments come before areas, and each
-// group is sorted by descending segment score.
+// steps splits a move of stock between allocations into one step for each segment that has selected stock. Segments
+// with seats come before areas, and within each group the segment with the best score comes first.
 func (sel *selection) steps(ev *rest.Event) []owner.MoveStep {
 	var seated, areas []owner.MoveStep
 	var named uint64 // mask of the categories of the selected seats and areas
@@ -250,7 +251,8 @@ func (sel *selection) rejection(ev *rest.Event, v *survey) *problem.Problem {
 	return nil
 }
 
-// warnings describes the selected stock that a move without a quantity leaves behind.
+// warnings returns warnings about selected stock that will not move to the target allocation: stock that is unpriced,
+// held, sold or in another allocation. It returns none if the request specifies a quantity.
 func (sel *selection) warnings(ev *rest.Event, v *survey) (list []string) {
 	for i, name := range ev.Categories {
 		if sel.quantity == 0 && sel.unpriced>>i&1 != 0 {

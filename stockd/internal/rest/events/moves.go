@@ -24,7 +24,8 @@ const (
 	moveWait = 4 * time.Second // a longer move is reported as running; edges retry a write after 5 s
 )
 
-// moveRecord is the part of a move request that the ledger stores.
+// moveRecord is stored in the ledger with an allocation move. It holds the request's fingerprint, to recognize retries,
+// and the move's description for responses.
 type moveRecord struct {
 	Fingerprint uuid.UUID `json:"fingerprint"`
 	What        string    `json:"what"`

@@ -29,8 +29,8 @@ func (s *Server) requireRoom(ctx context.Context, room, organiser string) error 
 	return err
 }
 
-// requirePlaces returns an error if a sale code cannot grant queue places, because the organiser who issued it has no
-// access to the event's waiting room.
+// requirePlaces checks that a sale code may grant places in the queue of the event's waiting room. It returns an error
+// if the code was issued by an organiser who has no access to that room.
 func (s *Server) requirePlaces(ctx context.Context, ev *rest.Event, code *ledger.Code) error {
 	access, err := s.RoomAccess(ctx, ev.Room)
 	if err != nil {
@@ -44,8 +44,9 @@ func (s *Server) requirePlaces(ctx context.Context, ev *rest.Event, code *ledger
 	return nil
 }
 
-// roomWarnings returns warnings about how room access is affected when the operator attaches an event to a waiting
-// room. The before parameter is the room's previous state.
+// roomWarnings returns warnings for an operator who creates an event with an existing waiting room: that the room
+// changes owner, belongs to another organiser, or is not open to the event's organiser. The before parameter holds the
+// room's owner and permissions before the event was created.
 func (s *Server) roomWarnings(want *newEvent, before *ledger.RoomAccess) (list []string) {
 	if before == nil || want.byOrganiser {
 		return nil

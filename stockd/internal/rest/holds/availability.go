@@ -238,7 +238,8 @@ func (snap *snapshot) binary() []byte {
 	return b
 }
 
-// visibleAllocations returns the mask of the allocations that count toward the availability shown to a request.
+// visibleAllocations returns the bit mask of the allocations (pools of stock) whose availability the caller sees. These
+// are the ones that the caller may buy from, or the one named by the "allocation" query parameter.
 func (s *Server) visibleAllocations(r *http.Request, ev *rest.Event) (uint64, error) {
 	ent, err := s.Entitlement(r, ev)
 	name := r.URL.Query().Get("allocation")

@@ -200,8 +200,9 @@ func (s *Server) addQuotas(c *caller, ev *rest.Event, tickets int) error {
 	return nil
 }
 
-// maySell returns an error unless the caller may create a hold now. An API key that comes with a visitor's pass is
-// subject to the online sale times, regardless of its roles. Errors for staff include the remedy.
+// maySell returns an error unless the event is on sale for the caller at the given time. A box office API key may sell
+// after the online sale has ended, unless the request also carries a visitor's pass. Errors for staff explain how to
+// open or extend the sale.
 func (c *caller) maySell(ev *rest.Event, now time.Time) error {
 	if c.key == nil || c.admitted {
 		return ev.OnSale(now)

@@ -77,7 +77,7 @@ func PlacementEvent(ev *rest.Event) placement.Event {
 		HasAllocations: len(ev.Allocations) > 0, OpenAllocations: ev.NodeEvent().Open(), Layout: eventLayout{ev}}
 }
 
-// eventLayout implements placement.Layout.
+// eventLayout adapts an event to placement.Layout, through which package placement reads the event's seating.
 type eventLayout struct{ ev *rest.Event }
 
 func (l eventLayout) NumSegments() int { return len(l.ev.Segments) }

@@ -131,8 +131,8 @@ func resolveSeat(it *itemBody, at string, typ int16, ev *rest.Event, all *placem
 	p.Ask.Seats = append(p.Ask.Seats, stock.SeatAsk{Seat: id, Type: typ})
 }
 
-// resolveUnits adds the general admission units that an item requests to the part list, and adds their number to
-// *units.
+// resolveUnits validates an item of a hold request that asks for general admission units. It adds the units to all, the
+// hold's per-segment requests, and to the running total *units. It adds validation errors to f.
 func resolveUnits(it *itemBody, at string, typ int16, ev *rest.Event, all *placement.PartList, units *int32,
 	f *problem.FieldErrors) {
 	area := ev.FindSection(*it.Area, true)
@@ -246,7 +246,8 @@ func (b *bestBody) categories(ev *rest.Event, types []int16, f *problem.FieldErr
 	return mask
 }
 
-// resolveRequest converts a hold's body to a placement request that is restricted to the caller's entitlement.
+// resolveRequest converts the body of a hold request to a placement request that is restricted to the allocations and
+// ticket types that the caller may buy. It also returns that entitlement.
 func (s *Server) resolveRequest(r *http.Request, ev *rest.Event, body *HoldBody,
 	key *rest.Key) (placement.Request, rest.Entitlement, error) {
 	ent, err := s.Entitlement(r, ev)

@@ -149,8 +149,8 @@ func (s *Server) writeDelta(r *http.Request, out *streamWriter, ev *rest.Event, 
 	return out.event(kind, d.ID, doc)
 }
 
-// writeSnapshot sends the full availability. The snapshot is taken after subscribing, so no change is missed, and a
-// change that is sent twice is harmless.
+// writeSnapshot sends an event's full availability as a server-sent event. Call it after subscribing to changes, so
+// that none is missed. A change may then arrive both in the snapshot and as a delta, which is harmless.
 func (s *Server) writeSnapshot(r *http.Request, out *streamWriter, ev *rest.Event, id string) error {
 	snap, err := s.takeSnapshot(r.Context(), ev, true, out.allocations)
 	if err != nil {

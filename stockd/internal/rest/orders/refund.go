@@ -190,9 +190,9 @@ func checkedInProblem(ev *rest.Event, seats []stock.SeatID) *problem.Problem {
 		"tickets in items to refund them.").With("reason", problem.ReasonCheckedIn).With("conflicts", labels)
 }
 
-// checkTransfers handles transferred tickets in a buyer's refund request. It adds to the request the tickets that were
-// transferred back to the buyer, who proves this with their tokens. It returns the labels of the requested seats whose
-// tickets someone else holds.
+// checkTransfers handles transferred tickets when a buyer refunds their own order. If r carries a transferred ticket's
+// token, the buyer holds that ticket again, and it is added to req.Tickets. The result lists the labels of the
+// requested seats whose tickets still belong to someone else.
 func (s *Server) checkTransfers(r *http.Request, ev *rest.Event, req *ledger.RefundRequest) (given []string,
 	err error) {
 	if !req.Own {

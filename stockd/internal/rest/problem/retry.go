@@ -11,7 +11,7 @@ func Jitter(d time.Duration) time.Duration {
 	return d/2 + time.Duration(rand.Int64N(int64(d)))
 }
 
-// Retry-After delays.
+// Delays that the Retry-After header asks a client to wait after each kind of transient failure.
 const (
 	movingRetry   = 20 * time.Millisecond
 	BusyRetry     = 50 * time.Millisecond

@@ -49,8 +49,9 @@ func (s *Server) bundle(r *http.Request, ev *rest.Event) (*gate.Bundle, error) {
 	return b, nil
 }
 
-// addToBundle adds a ticket's seat label and encrypted holder name to a gate bundle. If any signing key was withdrawn
-// as compromised, it also adds the hash of the ticket's code.
+// addToBundle adds a ticket's seat label and encrypted holder name to b, the data with which gates check tickets
+// offline. If any signing key is compromised, it also adds the hash of the ticket's code, so that gates can detect
+// codes forged with that key.
 func addToBundle(ev *rest.Event, b *gate.Bundle, t *ledger.GateTicket) {
 	b.Seats[strconv.FormatInt(int64(t.Seat), 10)] = ev.SeatLabel(t.Seat)
 	if t.Holder != "" {
@@ -102,8 +103,8 @@ func (s *Server) GetGateBundle(w http.ResponseWriter, r *http.Request) error {
 	return rest.WriteJSON(w, http.StatusOK, b)
 }
 
-// lossReporter is optionally implemented by Orders to report the latest time up to which the ledger may have lost
-// tickets.
+// lossReporter is optionally implemented by Orders. It reports the last time that the ledger may have lost issued
+// tickets, for example in a restore from backup.
 type lossReporter interface {
 	LastLoss(ctx context.Context) (time.Time, error)
 }
@@ -263,7 +264,8 @@ func (s *Server) CheckIn(w http.ResponseWriter, r *http.Request) error {
 	return rest.WriteJSON(w, http.StatusOK, map[string]any{"results": []verdictDoc{verdictOf(v)}})
 }
 
-// applyCheckin updates a verdict with the result of the check-in in the ledger.
+// applyCheckin combines v, the verdict from verifying a scanned ticket code, with found, the result of recording the
+// check-in in the ledger. The ledger overrides v if the ticket is unknown, void or already checked in.
 func applyCheckin(v gate.Verdict, found ledger.CheckinVerdict, ev *rest.Event) gate.Verdict {
 	switch {
 	case !found.Known:

@@ -85,9 +85,9 @@ func (s *Server) ticketDoc(ev *rest.Event, rules ledger.TicketRules, t *ledger.T
 	return doc
 }
 
-// addSecrets adds a transferred ticket's token to doc, and returns the token's expiry. For staff, it removes the code
-// of an open transfer offer, unless their own API key created the offer. Otherwise staff could accept someone else's
-// offer and transfer the ticket without an audit entry.
+// addSecrets sets the secrets in doc that the caller (by) may see. For a transferred ticket it adds the ticket's token
+// and returns the token's expiry. It hides the code of an open transfer offer from staff whose API key did not create
+// the offer, because they could use the code to take the ticket without an audit entry.
 func (s *Server) addSecrets(ctx context.Context, by rest.Credential, ev *rest.Event, t *ledger.Ticket,
 	doc *TicketDoc) (until time.Time, err error) {
 	if t.Transferred {

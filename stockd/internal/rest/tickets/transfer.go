@@ -81,8 +81,9 @@ func (s *Server) OfferTicket(w http.ResponseWriter, r *http.Request) error {
 	return rest.WriteJSON(w, http.StatusCreated, s.offerDoc(&offer.TicketOffer, offer.Code))
 }
 
-// offerCredential returns the credential to which a ticket's transfer offer is bound. The API key that opened the order
-// counts as the buyer, but only until the ticket has been transferred to someone else.
+// offerCredential returns the credential under which the caller (by) creates or views a transfer offer for t. An offer
+// made under an API key becomes invalid with that key. The key that opened the order is treated as the buyer instead,
+// unless t has already been transferred.
 func (s *Server) offerCredential(ctx context.Context, by rest.Credential, t *ledger.Ticket) (rest.Credential, error) {
 	if t.Transferred && s.BindsToKey(by) {
 		return by, nil
