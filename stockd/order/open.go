@@ -12,8 +12,8 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// OpenRequest is a request to create an order from a hold. The ID field encodes the hold's partition, and the Lines
-// field sets the prices.
+// OpenRequest is a request to create an order from a hold. ID is the new order's ID, which must encode the hold's
+// partition. Lines gives the price of each seat.
 type OpenRequest struct {
 	ID          uuid.UUID
 	Request     stock.Request

@@ -57,7 +57,8 @@ func (s *Service) checkProvider(provider string, o *ledger.Order) error {
 // AttemptsLeft returns the number of payment attempts that an order has left after the current one.
 func (s *Service) AttemptsLeft(o *ledger.Order) int32 { return max(0, s.config.Attempts-o.Attempt) }
 
-// AskedMax is the maximum age of a request that may begin a payment attempt.
+// AskedMax is how long after its arrival a payment request may still begin a payment attempt. An older request gets
+// ErrBusy, because its client may have timed out and retried.
 const AskedMax = steps.AskedMax
 
 // Offer returns the open offer of replacement seats for an order that was paid late, or nil if there is none.

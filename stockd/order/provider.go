@@ -124,8 +124,8 @@ type Bounded interface {
 	Least(currency string) int64
 }
 
-// Deferring is implemented by providers that enqueue their own outbox jobs. The topics of these jobs start with the
-// provider's name and a hyphen.
+// Deferring is implemented by payment providers that schedule their own background jobs in the transactional outbox,
+// such as webhook deliveries. A job's topic must start with the provider's name and a hyphen.
 type Deferring interface {
 	// Deferred runs one of the provider's jobs. The job is retried if it returns an error.
 	Deferred(ctx context.Context, topic string, payload []byte, now time.Time) error

@@ -20,7 +20,8 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// Stock runs a command at the local or remote owner of its segment and returns after the commit.
+// Stock is the order service's access to the inventory. Do runs a command on the node that owns the command's segment,
+// which may be this node, and returns after the commit.
 type Stock interface {
 	Do(ctx context.Context, cmd stock.Command) (stock.Answer, error)
 }
@@ -115,7 +116,8 @@ func (c *Config) setDefaults() error {
 	return nil
 }
 
-// Concurrency limit and batch sizes.
+// Limits of order processing: the number of orders that are advanced concurrently in the background, and the batch
+// sizes for committing payment events, issuing tickets and reading paid orders.
 const (
 	followMax = 1024 // further orders are left to the periodic sweep
 	decideMax = 64
@@ -123,7 +125,8 @@ const (
 	readMax   = 256
 )
 
-// lateHold is the TTL of a hold for a late payment. It exceeds the time spent searching for seats.
+// lateHold is the TTL of a hold on replacement seats for an order that was paid after it had ended. It is longer than
+// the search for such seats takes.
 const lateHold = 10 * time.Minute
 
 // payGrace is how long a payment may continue after its hold's maximum deadline. The manual promises that seats are

@@ -90,7 +90,8 @@ type outboxStore interface {
 	OutboxTake(ctx context.Context, lease time.Time, now time.Time, count int32) ([]ledger.OutboxJob, error)
 }
 
-// recoveryStore detects a halt or a loss of commits and recovers from it.
+// recoveryStore is the part of the ledger used for disaster recovery. It detects that the ledger is halted or has lost
+// commits, finds the payments that may be affected, and applies the payment events that were deferred.
 type recoveryStore interface {
 	ApplyDeferred(ctx context.Context, events []ledger.DeferredEvent,
 		now time.Time) (map[int64]ledger.FactVerdict, error)
@@ -137,7 +138,8 @@ type workflowStore interface {
 		now time.Time) (stock.Outcome, error)
 }
 
-// paymentReader looks up a payment and its event when a lost sale is recovered.
+// paymentReader reads a payment, its order and the event that the tickets are for. It is used to recover a sale that
+// the ledger has lost.
 type paymentReader interface {
 	EventForTickets(ctx context.Context, id stock.EventID) (db.EventForTicketsRow, error)
 	OrderGet(ctx context.Context, id uuid.UUID) (ledger.Order, error)

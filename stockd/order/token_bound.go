@@ -6,8 +6,8 @@ import (
 	"github.com/google/uuid"
 )
 
-// BoundToken is the content of a token that was issued to an API key. The caller must accept it only until its expiry,
-// and only while that key is valid.
+// BoundToken is the content of a token that gives access to one hold, order or ticket and is tied to the API key that
+// it was issued to. The caller must accept the token only until its expiry, and only while that key is valid.
 type BoundToken struct {
 	ID    uuid.UUID // the hold, order or ticket
 	Key   uuid.UUID

@@ -50,9 +50,9 @@ func (s *Service) Webhook(ctx context.Context, provider string, body []byte, hea
 	return nil
 }
 
-// resolveRef replaces m.Ref with the ledger's reference for the payment, stores any alias (m.Also), and reports whether
-// the ledger knows the payment. If none of m.Payment, m.Also and m.Shared is set, it skips the lookup and returns
-// false.
+// resolveRef finds the payment that a webhook is about, since a provider may use several references for one payment. It
+// replaces m.Ref with the reference that the ledger uses, stores any alias (m.Also), and reports whether the ledger
+// knows the payment. If none of m.Payment, m.Also and m.Shared is set, it skips the lookup and returns false.
 func (s *Service) resolveRef(ctx context.Context, provider string, m *Message) (known bool, err error) {
 	if m.Payment == uuid.Nil && m.Also == "" && !m.Shared {
 		return false, nil

@@ -58,8 +58,8 @@ func (w stepsWorld) Do(ctx context.Context, cmd stock.Command) (stock.Answer, er
 	return w.stock.Do(ctx, cmd)
 }
 
-// seatFinder is an optional interface of a Stock that finds and holds seats across segments. Without it, late payments
-// get no replacement seats and no multi-segment holds.
+// seatFinder is an optional interface of a Stock that finds and holds seats across segments. Without it, an order that
+// is paid after it has ended cannot be offered other seats, or regain seats in more than one segment.
 type seatFinder interface {
 	BestSegments(event stock.EventID, ask stock.Ask) []stock.SegmentNo
 	HoldWide(ctx context.Context, hold stock.WideHold, legs []stock.Command, ttl,

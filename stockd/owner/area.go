@@ -10,8 +10,9 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// Area sells a general admission area that is sharded across several segments. It finds a segment with enough free
-// units, transfers capacity between segments, and consolidates free units in the primary segment. Any node can use it.
+// Area sells a general admission area whose capacity is sharded across several segments. It finds a segment with enough
+// free units and transfers capacity between segments. If no segment has enough, it consolidates the free units in the
+// area's first (primary) segment. Any node can use it.
 type Area struct {
 	World AreaWorld
 	Event stock.EventID
@@ -58,9 +59,10 @@ func (a Area) Hold(ctx context.Context, likely []stock.SegmentNo,
 	return a.HoldAtHome(ctx, command(a.Segments[0]), worst)
 }
 
-// HoldAtHome consolidates the area's free units in its primary segment and executes cmd there. The worst parameter is
-// the rejection from earlier attempts. HoldAtHome returns ErrAreaMoves if several attempts at consolidation all remain
-// incomplete.
+// HoldAtHome moves all of the area's free units to its first (primary) segment and executes cmd there. The worst
+// parameter is the rejection from the caller's earlier attempts; if all units are held, the result is whichever
+// rejection expects free units sooner. HoldAtHome returns ErrAreaMoves if every attempt to move the units may have
+// missed some.
 func (a Area) HoldAtHome(ctx context.Context, cmd stock.Command, worst stock.Answer) (stock.Answer, error) {
 	for range consolidateTries {
 		complete := a.World.Gather(ctx, a)
@@ -75,7 +77,8 @@ func (a Area) HoldAtHome(ctx context.Context, cmd stock.Command, worst stock.Ans
 	return stock.Answer{}, ErrAreaMoves
 }
 
-// sooner returns the rejection with the earlier non-zero FreeEstimate.
+// sooner returns whichever of two rejections expects held stock to become free earlier. A FreeEstimate of zero counts
+// as no estimate.
 func sooner(a, b stock.Answer) stock.Answer {
 	if a.FreeEstimate == 0 || b.FreeEstimate > 0 && b.FreeEstimate < a.FreeEstimate {
 		return b
@@ -83,9 +86,9 @@ func sooner(a, b stock.Answer) stock.Answer {
 	return a
 }
 
-// Grant transfers capacity in two commits, first at the sender and then at the receiver. An interrupted transfer needs
-// no retry, because any node can complete it with Take. Grant reports whether the capacity arrived or the sender had
-// none.
+// Grant transfers free units from segment g.From to segment g.To in two commits: a debit, then a credit. An interrupted
+// transfer needs no retry, because any node can complete it with Take. Grant returns true if the units arrived or
+// g.From had none to give.
 func (a Area) Grant(ctx context.Context, g stock.Grant) (done bool) {
 	id := a.World.NewGrant()
 	answer, err := a.World.Do(ctx, stock.Command{Kind: stock.KindGrantOut, Event: a.Event, Segment: g.From, Hold: id,

@@ -7,8 +7,8 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// segmentLoad is an in-flight load of one segment, with the requests waiting for it. A result is accepted only if its
-// load number matches, because the result of an earlier load may lack later commits.
+// segmentLoad is an in-flight read of one segment from the ledger, with the requests waiting for it. Reads are
+// numbered, and only the result with this read's number is accepted, because an earlier read may lack later commits.
 type segmentLoad struct {
 	no       uint64
 	requests []*request
@@ -104,7 +104,8 @@ func (c *Core) updateRooms(in Rooms) {
 	}
 }
 
-// loadMissing requests the catalog segments that are missing from the served partitions among parts.
+// loadMissing starts loading the segments of the given partitions that should be in memory but are not. It skips
+// partitions that this node does not serve.
 func (c *Core) loadMissing(parts []stock.PartitionID) {
 	slices.Sort(parts)
 	load := LoadSegments{No: c.lastLoadNo + 1}

@@ -101,7 +101,8 @@ func (c *Core) handleClaimFailed(in ClaimFailed) {
 	c.claimAt = c.now.Mono + c.cfg.ClaimEvery
 }
 
-// unclaim returns partitions from claiming to idle, and rejects the queued requests of those no longer wanted.
+// unclaim marks partitions as idle again after a claim did not obtain them. If this node should no longer own such a
+// partition, unclaim also rejects its queued requests.
 func (c *Core) unclaim(parts []stock.PartitionID) {
 	for _, p := range parts {
 		if c.parts[p].state == claiming {
@@ -139,8 +140,9 @@ func (c *Core) handleOvertaken(in Overtaken) {
 	}
 }
 
-// handleNamed schedules a claim for partitions that the ledger assigns to this session but that are idle here, so that
-// they are served or handed over. The claim is delayed because the ledger's rows may have been read before a handover.
+// handleNamed recovers partitions that the ledger shows as owned by this node's session although the node does not
+// serve them, as after a lost claim response. It schedules a new claim, so that they are served or handed over. The
+// claim is delayed because the report may be stale: the node may have handed the partitions over since.
 func (c *Core) handleNamed(in Named) {
 	if in.Session != c.session.id {
 		return

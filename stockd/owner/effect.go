@@ -11,12 +11,12 @@ import (
 // Effect is an action that the caller of Core.Step must perform.
 type Effect interface{ effect() }
 
-// OpenSession requests a new session from the ledger. The result, SessionOpened, must carry the same value in its Sent
-// field.
+// OpenSession requests a new session from the ledger: the lease under which this node may own partitions. Sent is the
+// monotonic time of the request, and must be copied to the result, SessionOpened.
 type OpenSession struct{ Sent time.Duration }
 
-// Renew extends the session. The new lease is measured from the time in the Sent field, which is taken before the
-// request is sent.
+// Renew extends the node's session (its lease on its partitions). The new lease is measured from the time in the Sent
+// field, which is taken before the request is sent.
 type Renew struct {
 	Session int64
 	Sent    time.Duration
@@ -37,19 +37,20 @@ type PartEpoch struct {
 	Epoch int64
 }
 
-// Load reads the stock of claimed partitions. It must run as a separate statement after the claim, to get a fresh
-// snapshot.
+// Load reads the stock of newly claimed partitions from the ledger. It must run as a separate SQL statement after the
+// claim, so that its snapshot includes the previous owner's last commits.
 type Load struct{ Parts []PartEpoch }
 
-// LoadSegments reads additional segments of partitions that are already served. The result must carry the same load
-// number in its No field.
+// LoadSegments reads additional segments of partitions that are already served. The No field numbers the request and
+// must be copied to the result, so that the core can discard stale results.
 type LoadSegments struct {
 	No       uint64
 	Parts    []PartEpoch
 	Segments []SegmentRef
 }
 
-// Work contains the operations that one partition commits under one sequence number.
+// Work is one partition's share of a flush: the stock operations to commit, with the ownership epoch and sequence
+// number by which the ledger detects a stale owner or a resent batch.
 type Work struct {
 	Part       stock.PartitionID
 	Epoch, Seq int64
@@ -91,8 +92,9 @@ type Leg struct {
 	stock.Leg
 }
 
-// FollowLegs reads the ledger rows of the holds that the legs belong to. The ledger first ends any that have timed out:
-// it drops unconfirmed holds and expires confirmed ones. The result is LegsFollowed; a failure is not reported.
+// FollowLegs checks whether sub-holds (legs) can be freed, by reading the ledger rows of their multi-segment holds. The
+// ledger first ends the holds that have timed out: it drops unconfirmed ones and expires confirmed ones. The result is
+// LegsFollowed; a failure is not reported.
 type FollowLegs struct{ Legs []Leg }
 
 // Problem is the reason why a request has no result from the engine. Every problem is transient: the request can be

@@ -165,8 +165,9 @@ type Nudged struct{ Parts []stock.PartitionID }
 // claim.
 type Overtaken struct{ Parts []PartEpoch }
 
-// Named lists the partitions that the ledger recently showed as owned by the given session. It reveals claims that
-// committed late, after their response was lost. No other node can claim such a partition while the session is valid.
+// Named lists the partitions that the ledger recently showed as owned by the given session. It lets the core discover a
+// claim that committed although its response was lost. Such a partition would otherwise stay unserved, because no other
+// node can claim it while the session is valid.
 type Named struct {
 	Session int64
 	Parts   []stock.PartitionID

@@ -21,7 +21,8 @@ type operation struct {
 	isolated bool
 }
 
-// lane is a flush connection: an ordered stream of batches with at most one in flight.
+// lane batches the operations of a group of partitions and commits them, in order, over one database connection. At
+// most one batch is in flight at a time.
 type lane struct {
 	no        int
 	pending   []*operation

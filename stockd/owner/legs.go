@@ -2,8 +2,8 @@ package owner
 
 import "ticketrush/stockd/stock"
 
-// handleLegsFollowed frees the sub-holds (legs) that their multi-segment holds no longer need. The ledger rechecks that
-// condition in the flush.
+// handleLegsFollowed frees the sub-holds (legs) whose multi-segment hold has ended or has abandoned the attempt that
+// created them. The ledger checks this again when it commits the release.
 func (c *Core) handleLegsFollowed(in LegsFollowed) {
 	rows := make(map[[16]byte]stock.WideRow, len(in.Rows))
 	for _, r := range in.Rows {

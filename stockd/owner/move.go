@@ -19,7 +19,8 @@ type Move struct {
 	Steps    []MoveStep
 }
 
-// MoveStep is one segment's part of a Move. The ledger stores it as JSON.
+// MoveStep describes the stock that a Move reassigns to another allocation, or the capacity that it changes, in one
+// segment. The ledger stores it as JSON.
 type MoveStep struct {
 	Segment stock.SegmentNo   `json:"segment"`
 	Shares  []stock.SegmentNo `json:"shares,omitempty"` // all segments of a sharded area, primary first
@@ -33,8 +34,8 @@ type MoveWorld interface {
 	Moved(ctx context.Context, move uuid.UUID) (map[stock.SegmentNo]int32, error)
 }
 
-// moveConsolidations is the number of times an area is consolidated before a step settles for fewer units. A single
-// consolidation can miss units in transfer between two other segments.
+// moveConsolidations is how often a Move collects a sharded area's free units in one segment before it moves fewer
+// units than requested. A single attempt can miss units that are in transfer between two other segments.
 const moveConsolidations = 3
 
 // ErrMoveBusy is returned when a segment is executing a concurrent step. The caller should run the move again.

@@ -24,7 +24,8 @@ func (h *rateTracker) record(now time.Duration, rate int) {
 	h.count++
 }
 
-// roll closes the current window if it has elapsed, and starts or extends a burst if its count reached rate.
+// roll starts a new one-second counting window if the current one has elapsed. If the elapsed window had at least rate
+// operations, it starts or extends a traffic burst.
 func (h *rateTracker) roll(now time.Duration, rate int) {
 	if now-h.window < rateWindow {
 		return
@@ -38,7 +39,8 @@ func (h *rateTracker) roll(now time.Duration, rate int) {
 	h.window, h.count = now, 0
 }
 
-// exempt reports whether the partition is in a burst that began less than stay ago.
+// exempt reports whether rebalancing should skip the partition because of a traffic burst (at least rate operations per
+// second). The stay parameter limits the exemption, measured from the start of the burst.
 func (h *rateTracker) exempt(now time.Duration, rate int, stay time.Duration) bool {
 	h.roll(now, rate)
 	return h.bursting && now-h.last <= burstGap && now-h.since < stay

@@ -21,8 +21,8 @@ type request struct {
 	retried  bool // already retried after a batch rollback
 }
 
-// suspect identifies a hold whose operation was in a rolled-back batch. Its operations are flushed in batches of their
-// own until one commits.
+// suspect identifies a hold that may have caused a constraint violation, because its operation was in a batch that the
+// ledger rolled back. To protect other operations, the hold's are flushed in batches of their own until one commits.
 type suspect struct {
 	part stock.PartitionID
 	hold uuid.UUID
@@ -67,8 +67,9 @@ func (c *Core) admit(r *request) {
 	}
 }
 
-// ready reports whether commands for partition p can be applied now. It returns false while a batch from this node's
-// previous ownership of p is in flight: if that batch is fenced, its requests must be retried first.
+// ready reports whether commands for partition p can be applied now. Among other conditions, no batch from this node's
+// previous ownership of p may be in flight: the ledger may reject that batch as stale, and its requests must then be
+// retried before newer ones.
 func (c *Core) ready(p stock.PartitionID) bool {
 	part, l := &c.parts[p], c.lane(p)
 	if part.previous != nil && part.previous.unsettled == 0 {

@@ -6,8 +6,8 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// session is the node's lease. It limits how long the node accepts operations, but safety depends only on the ledger's
-// fencing.
+// session is the node's lease on its partitions. The node stops accepting operations when the lease expires.
+// Correctness does not depend on that timing, because the ledger rejects writes from a stale owner (fencing).
 type session struct {
 	id       int64 // 0 if there is no session
 	deadline time.Duration

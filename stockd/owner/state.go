@@ -2,7 +2,8 @@ package owner
 
 import "ticketrush/stockd/stock"
 
-// CountsIn returns the segment's counts for the given mask of allocations.
+// CountsIn returns the segment's stock counts as seen by a buyer with access to the given allocations (parts of the
+// stock that are set aside, as for a presale). The argument is a bit mask.
 func (s *SegmentState) CountsIn(allocations uint64) stock.Counts {
 	public := stock.Public.In(allocations)
 	c := s.Counts
@@ -21,8 +22,8 @@ func (s *SegmentState) CountsIn(allocations uint64) stock.Counts {
 	return c
 }
 
-// RunIn returns an upper bound on the longest run of free seats in the given mask of allocations. It is exact for a
-// single allocation.
+// RunIn returns an upper bound on the number of adjacent free seats for a buyer with access to the given allocations (a
+// bit mask). It is exact for a single allocation.
 func (s *SegmentState) RunIn(allocations uint64) (run int32) {
 	if stock.Public.In(allocations) {
 		run = s.Run

@@ -43,7 +43,7 @@ const (
 // WideTry is the timeout for one attempt, by the ledger's clock. After it, any node may drop the hold.
 const WideTry = 3 * time.Second
 
-// A leg that fails with CodeBusy is retried up to legRetries times.
+// Retry limits for reserving one sub-hold (leg) of a multi-segment hold when its segment responds with CodeBusy.
 const (
 	legRetries = 4
 	legPause   = 10 * time.Millisecond // linear backoff step
@@ -94,8 +94,8 @@ func (w *Wide) Next() WideStep {
 	return step
 }
 
-// releaseCommands returns the commands that free all legs requested so far. The ledger rejects them if the hold still
-// needs the legs.
+// releaseCommands returns the commands that roll back an attempt by freeing all sub-holds (legs) requested so far. The
+// ledger rejects them if the multi-segment hold still needs the legs.
 func (w *Wide) releaseCommands() []stock.Command {
 	var all []stock.Command
 	for i := range w.Legs[:min(w.at+1, len(w.Legs))] {
@@ -144,7 +144,8 @@ func (w *Wide) Took(a stock.Answer, problem Problem) {
 	}
 }
 
-// isHoldRejection reports whether a leg's rejection code is also the result for the whole hold.
+// isHoldRejection reports whether a code that rejected one sub-hold, such as "seat taken", is returned to the caller as
+// the result of the whole multi-segment hold.
 func isHoldRejection(code stock.Code) bool {
 	switch code {
 	case stock.CodeSeatTaken, stock.CodeAllHeld, stock.CodeSoldOut, stock.CodeNotTogether, stock.CodeWouldOrphan,

@@ -22,7 +22,8 @@ func retrySeconds(position int) int64 {
 	return int64(min(retryMin+max(0, position-retryStep)/retryStep, retryMax))
 }
 
-// remainder is a pool's stock after the reservations for earlier visitors.
+// remainder is the part of a pool's free stock that is left for a visitor after stock has been set aside for those
+// ahead on the waitlist.
 type remainder struct {
 	*pool
 	free, run int32
@@ -65,7 +66,7 @@ func (l *Waitlist) decide(now time.Time, p *waiter, at int) Turn {
 	return t
 }
 
-// hasStockFor reports whether any pool that matches w has unreserved stock.
+// hasStockFor reports whether any stock that request w accepts is left after the reservations for earlier visitors.
 func (l *Waitlist) hasStockFor(w *Request) bool {
 	return slices.ContainsFunc(l.remaining, func(p remainder) bool { return p.free > 0 && p.serves(w) })
 }
@@ -136,8 +137,9 @@ func (p *remainder) subtract(w *Request) {
 	}
 }
 
-// allowedSegments returns the segments with enough unreserved stock for w. If there are none and the party accepts
-// several segments, it returns those without any reservation, provided that they suffice together.
+// allowedSegments returns the segments in which request w may try a hold: those with enough stock left after the
+// reservations for earlier visitors. If there are none and w accepts seats in several segments, it returns the segments
+// in which nothing is reserved, provided that together they have enough.
 func (l *Waitlist) allowedSegments(w *Request) (list []stock.SegmentNo) {
 	var free []stock.SegmentNo
 	all := int32(0)

@@ -17,7 +17,8 @@ const (
 	Left    MessageKind = "left"    // the visitor no longer wants these tickets
 )
 
-// Message is a request or notification to a waitlist.
+// Message is a visitor's request for permission to try a hold, or a notification to the waitlist that the hold
+// succeeded or failed or that the visitor left.
 type Message struct {
 	Say   MessageKind `json:"say"`
 	Asker Asker       `json:"asker"`

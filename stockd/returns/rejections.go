@@ -2,8 +2,9 @@ package returns
 
 import "ticketrush/stockd/stock"
 
-// rejections records the segments in which a visitor's hold attempts failed, each with the sequence number of the
-// latest ticket return at that time. Tickets that are returned later may still satisfy the visitor.
+// rejections records the segments in which a visitor's holds have failed, so that the waitlist does not keep reserving
+// stock that the visitor cannot use. Each entry has the sequence number of the latest ticket return at the time, and
+// stops applying when more tickets are returned to the segment.
 type rejections struct {
 	all           uint64                     // all segments were rejected up to this return
 	some          map[stock.SegmentNo]uint64 // the same, for individual segments

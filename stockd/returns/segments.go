@@ -6,11 +6,12 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// Spaces is the pseudo-category of wheelchair spaces, which are requested separately. They are priced in an ordinary
-// category.
+// Spaces is the bit that represents wheelchair spaces in a mask of price categories. The waitlist treats them as a
+// category of their own because they are requested separately, although they are priced in an ordinary one.
 const Spaces uint64 = 1 << 63
 
-// Place describes one segment of the event.
+// Place describes to the waitlist what one segment of the event sells: seats or general admission, and in which price
+// categories. It is not a place in the queue.
 type Place struct {
 	No, Home   stock.SegmentNo // Home is the primary segment of a split area, and otherwise equals No
 	Area       bool
@@ -80,7 +81,8 @@ func (l *Waitlist) Report(r Report) {
 	}
 }
 
-// adjustFree changes a pool's free count. An increase counts as a return.
+// adjustFree adds a delta to a pool's free count. It records an increase as returned tickets, which makes the pool
+// eligible again for visitors whose holds failed there.
 func (l *Waitlist) adjustFree(p *pool, by int32) {
 	if p.free += by; by > 0 {
 		l.returns++

@@ -45,7 +45,7 @@ type Asker struct {
 	Wish    Request   `json:"wish"`
 }
 
-// Turn is the waitlist's decision on a request.
+// Turn is the waitlist's decision on whether a visitor may try a hold now, with their position and when to retry.
 type Turn struct {
 	Allowed bool `json:"allowed,omitempty"`
 	// Segments lists the segments that an allowed hold may try. Nil means all.
@@ -115,7 +115,8 @@ func (l *Waitlist) requestAttempt(now time.Time, a Asker) Turn {
 	return t
 }
 
-// markWaiting marks a visitor's categories as awaited, so that other holds consult the waitlist first.
+// markWaiting marks a visitor as waiting for their price categories, so that other visitors' holds in those categories
+// must consult the waitlist first.
 func (l *Waitlist) markWaiting(p *waiter) {
 	p.waiting = true
 	l.awaited |= p.Wish.Categories
@@ -142,7 +143,8 @@ func (l *Waitlist) recordHold(now time.Time, tid, hold uuid.UUID) {
 	}
 }
 
-// absent reports whether a visitor has timed out, or has a hold that the counts already include.
+// absent reports whether a visitor can be dropped from the waitlist: they have stopped polling, or they got a hold more
+// than reportLag ago, so that the reported free counts already reflect it.
 func (p *waiter) absent(now time.Time) bool {
 	return now.Sub(p.lastSeen) > Present || !p.heldAt.IsZero() && now.Sub(p.heldAt) > reportLag
 }

@@ -7,8 +7,9 @@ import (
 	"ticketrush/stockd/node"
 )
 
-// aboutRoom describes a room's event, or the details that its events share. It ignores drafts and cancelled events, and
-// uses events whose sale is over only if there are no others.
+// aboutRoom returns the event details to show for a room, such as name, venue and dates. For a room with several
+// events, it returns the details that they share. It ignores drafts and cancelled events, and uses events whose sale is
+// over only if there are no others.
 func aboutRoom(name string, events []*node.Event, now time.Time) room.About {
 	var selling, over []room.About
 	for _, e := range events {

@@ -156,8 +156,9 @@ func (r *Rooms) serveState(w http.ResponseWriter, a *roomRequest) {
 	writeJSON(w, http.StatusOK, a.room.state())
 }
 
-// serveSync handles an edge's sync. It responds from memory, so it checks afterwards that this node is still the
-// confirmed owner.
+// serveSync handles an edge's periodic request to report its activity and fetch the room's state. The response comes
+// from memory and could be stale after a takeover, so serveSync checks before sending it that this node still owns the
+// room.
 func (r *Rooms) serveSync(w http.ResponseWriter, a *roomRequest) {
 	var report room.Report
 	var out *room.Answer
@@ -210,7 +211,8 @@ func (r *Rooms) serveClaim(w http.ResponseWriter, a *roomRequest) {
 	writeResult(w, out, err)
 }
 
-// claimGrace is the time allowed after a claim's deadline for one tick and one commit.
+// claimGrace extends the timeout of a visitor's claim for a pass. It leaves time, after the claim's own deadline, for
+// the room's next periodic admission step and its commit.
 const claimGrace = 500 * time.Millisecond
 
 // resultOf returns the metric label of an outcome.

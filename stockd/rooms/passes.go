@@ -73,8 +73,8 @@ func (r *Rooms) passChecker(name string) *passChecker {
 	return d
 }
 
-// checkBatch reports for each pass whether it has ended. If the owner is unreachable, it reports false for all and
-// starts the backoff.
+// checkBatch queries the room's owner and reports for each pass whether it is no longer accepted. If the owner is
+// unreachable, it fails open: it reports false for all passes and suspends checks for passBackoff.
 func (d *passChecker) checkBatch(ctx context.Context, passes []room.Admission) ([]bool, error) {
 	ctx, cancel := context.WithTimeout(ctx, passTimeout)
 	defer cancel()
@@ -107,8 +107,9 @@ func (r *Rooms) endedAtOwner(ctx context.Context, name string, passes []room.Adm
 	return out.Ended, err
 }
 
-// endedPasses returns the indexes of the passes that have ended. It returns errNotReady if no edge syncs with this
-// room, because the passes then come from an edge that runs the room alone.
+// endedPasses returns the indexes of the passes that the room no longer accepts. It returns errNotReady if no edge has
+// contacted the room recently: the passes were then issued by an edge in standalone mode, and this node cannot judge
+// them.
 func (t *runner) endedPasses(ctx context.Context, passes []room.Admission) ([]int, error) {
 	if t == nil || !t.hasActiveEdge() {
 		return nil, errNotReady

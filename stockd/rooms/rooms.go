@@ -119,7 +119,8 @@ func (r *Rooms) End(parts []owner.PartEpoch) {
 	}
 }
 
-// LetGo stops the rooms of partitions that the node hands off, and returns when they have stored everything.
+// LetGo drains the rooms of partitions that the node is handing over. It stops them and waits until they have committed
+// their pending changes or ctx is done.
 func (r *Rooms) LetGo(ctx context.Context, parts []owner.PartEpoch) {
 	ending := r.forgetParts(parts)
 	for _, t := range ending {

@@ -17,7 +17,7 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// A failed host restarts with exponential backoff.
+// Parameters of the exponential backoff for restarting a room's host (the loop that runs the room) after a failure.
 const (
 	restartFirst      = 50 * time.Millisecond
 	restartMax        = 5 * time.Second
@@ -47,7 +47,7 @@ type runner struct {
 	passRate rateMeter
 }
 
-// edge records the last sync from an edge.
+// edge records when an edge last contacted the room's owner, to determine whether the edge is still active.
 type edge struct {
 	incarnation uint64
 	at          time.Time
@@ -191,7 +191,8 @@ func (r *Rooms) ticketSupply(name string) *room.Supply {
 	return &s
 }
 
-// edgesMax is the size of a runner's edge list at which stale entries are pruned. A room has at most 255 edges.
+// Limits for tracking the edges that contact a room. Inactive edges are pruned when the list reaches edgesMax entries,
+// which is well above the 255 edges that a room can have.
 const (
 	edgesMax  = 512
 	edgeFresh = 10 * time.Second // an edge is inactive after this long without a sync

@@ -93,7 +93,8 @@ func (a *roomRequest) decode(into any) error {
 
 type serveFunc func(*Rooms, http.ResponseWriter, *roomRequest)
 
-// routes maps "METHOD verb" to its handler.
+// routes maps a request to a room's handler. The key is the HTTP method, a space, and the path element after the room's
+// name, which may be empty.
 var routes = map[string]serveFunc{
 	"PUT ":          (*Rooms).serveEnter,
 	"GET ":          withRoom((*Rooms).serveState),

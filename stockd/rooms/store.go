@@ -34,7 +34,8 @@ type store struct {
 
 var _ host.Store = (*store)(nil)
 
-// record is the stored form of a batch. Its tids and log entries are stored in separate rows.
+// record is the JSON form in which the ledger stores a batch of a room's state changes. The batch's queue place IDs
+// (tids) and transparency log entries are stored in separate rows.
 type record struct {
 	Seq     uint64        `json:"seq"`
 	At      int64         `json:"at"`
@@ -54,8 +55,8 @@ func wrapLost(err error) error {
 	return err
 }
 
-// Load opens the room under a new fence and reads its state. From then on the ledger rejects all writes of earlier
-// hosts, including batches in flight.
+// Load takes over the room under a new fencing token, and reads its last snapshot and the later batches. From then on
+// the ledger rejects all writes of the room's earlier hosts, including batches in flight.
 func (s *store) Load(ctx context.Context) (snapshot room.State, batches []room.Batch, found bool, err error) {
 	s.owner, err = s.db.RoomOpen(ctx, s.owner)
 	if errors.Is(err, ledger.ErrRoomLost) {
@@ -149,7 +150,8 @@ func (s *store) ReadLog(ctx context.Context, from, to int64) (entries [][]byte, 
 	return entries, nil
 }
 
-// logReadMax is the maximum number of log entries per read, which is one tile.
+// logReadMax is the maximum number of transparency log entries per read. It equals the size of one tile, the unit in
+// which the log is served.
 const logReadMax = 256
 
 func (s *store) Compact(ctx context.Context, snapshot *room.State) error {

@@ -19,7 +19,8 @@ import (
 	"ticketrush/client/shop"
 )
 
-// userAgent is the User-Agent of the simulated buyers. The load test's own checks use that of package shop.
+// userAgent is the User-Agent header of the simulated buyers. Requests that verify the load test's results send a
+// different one, set by package shop.
 const userAgent = "ticketrush-fan/1"
 
 // network holds the connection pools of the simulated buyers who share an IP address.

@@ -123,8 +123,8 @@ func (f *fan) holdBody(req shop.HoldRequest) map[string]any {
 	return body
 }
 
-// chooseSeats builds a hold request. If the named parameter is true, it requests specific contended seats; otherwise it
-// requests an area or the best available seats.
+// chooseSeats builds a hold request for want tickets. If the named parameter is true, it selects specific seats among
+// the popular ones that fans compete for; otherwise it requests an area or the best available seats.
 func (f *fan) chooseSeats(a shop.Availability, want int, named bool) shop.HoldRequest {
 	w := shop.HoldRequest{}
 	if named {

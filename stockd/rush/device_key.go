@@ -21,7 +21,8 @@ func newDeviceKey() deviceKey {
 	return deviceKey{private, base64.RawURLEncoding.EncodeToString(public)}
 }
 
-// sign returns the signature of a claim's challenge, in WebCrypto's format.
+// sign signs the challenge that the room issues when a visitor claims a pass, to prove possession of the device key.
+// The signature is in WebCrypto's format (r and s concatenated), encoded as base64url.
 func (k deviceKey) sign(challenge string) string {
 	digest := sha256.Sum256([]byte("ticketrush/claim/v1\n" + challenge))
 	r, s, _ := ecdsa.Sign(rand.Reader, k.private, digest[:])

@@ -65,7 +65,7 @@ type place struct {
 	}
 }
 
-// Priority classes that the waiting page treats specially.
+// Queue priority classes that the waiting page treats specially: visitors ranked by the draw, and suspected bots.
 const (
 	classDrawn = 1
 	classSlow  = 3
@@ -74,7 +74,8 @@ const (
 // slowRanks is the first rank of the slow lane, the low-priority queue for suspected bots.
 const slowRanks = classSlow << 61
 
-// histogram lists pairs of a rank and the cumulative number of places up to that rank.
+// histogram converts a queue rank to an estimated number of visitors up to that rank. Each point pairs a rank with the
+// cumulative number of places.
 type histogram [][2]rank
 
 // countUpTo returns the number of places up to a rank, interpolated between the histogram's points.

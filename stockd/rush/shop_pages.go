@@ -14,7 +14,7 @@ import (
 // shopPath is the page with the seat map, behind the waiting room.
 const shopPath = "/buy/"
 
-// Timers of the shop's scripts.
+// Polling intervals and delays of the shop's JavaScript, which the simulated buyers reproduce.
 const (
 	landingRefresh  = 15 * time.Second // landing.js
 	firstRenewal    = 90 * time.Second // pass.js

@@ -77,7 +77,8 @@ func (t *tab) blank(ctx context.Context) {
 	t.page, t.leave = context.WithCancel(ctx)
 }
 
-// background runs a script of the current page until the fan leaves that page.
+// background runs a function that simulates one of the page's scripts in a goroutine. Its context is cancelled when the
+// fan leaves the page.
 func (t *tab) background(script func(context.Context)) {
 	ctx := t.page
 	t.scripts.Go(func() { script(ctx) })

@@ -108,8 +108,9 @@ func (s Steps) latePaymentGone(ctx context.Context, o *Order, l *LatePayment) (b
 	return true, err
 }
 
-// pinAndDecideLate pins the seats of the order's hold and marks the order paid. The hold cannot expire while the order
-// is in the state Paying. It returns errNoSeats if the hold no longer has the seats.
+// pinAndDecideLate completes a late payment (one that succeeded after its order had ended): it pins the seats of the
+// order's hold and marks the order paid. The hold cannot expire while the order is in the state Paying. It returns
+// errNoSeats if the hold no longer has the seats.
 func (s Steps) pinAndDecideLate(ctx context.Context, o *Order, l *LatePayment) error {
 	answer, err := s.doPerSegment(ctx, stock.KindPin, o, true)
 	switch {
@@ -173,8 +174,8 @@ func seatRequests(lines []Line) (seats []stock.SeatAsk) {
 	return seats
 }
 
-// quotasFor returns the purchase limits that the original hold counted against. Per-document limits are included only
-// for the given lines.
+// quotasFor returns the purchase limits that a replacement hold must count against, which are those of the original
+// hold. A limit on an identity document belongs to one seat, and is included only if that seat is in the given lines.
 func quotasFor(original *Hold, lines []Line) (limits []stock.Quota) {
 	documents := map[stock.SeatID]stock.Quota{}
 	for _, q := range original.Quotas {
@@ -306,7 +307,8 @@ func assignSeats(o *Order, held []stock.HeldSeat) (seats []stock.SeatID, fit boo
 	return seats, len(seats) == len(held)
 }
 
-// Result codes of Ledger.LateAccept. The values are defined by the ledger.
+// Result codes of Ledger.LateAccept, which accepts the replacement seats offered to a buyer who paid late. The values
+// are defined by the ledger.
 const (
 	LateYes       int32 = iota
 	LateYesBefore       // the offer had already been accepted

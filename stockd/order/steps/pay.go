@@ -17,7 +17,8 @@ const Free = "free"
 // freePayTimeout is the deadline for paying a free order. After it, a worker completes an interrupted payment.
 const freePayTimeout = 15 * time.Second
 
-// AskedMax is the maximum age of a request that may begin a payment attempt. It is shorter than any client's timeout.
+// AskedMax is how long after its arrival a payment request may still begin a payment attempt. It is shorter than any
+// client's timeout, so that a delayed request cannot begin an attempt after its client has given up.
 const AskedMax = 2 * time.Second
 
 // errProcessing means that the provider is still processing a payment. As for any other unknown outcome, the order
@@ -78,9 +79,9 @@ func (s Steps) rejectPaidLate(ctx context.Context, o *Order) error {
 	return err
 }
 
-// beginAttempt begins payment attempt number o.Attempt+1 and updates o. It never begins an attempt with a higher
-// number. This protects against a delayed request whose client has timed out and retried: even if the retry's attempt
-// has already failed, the delayed request must not begin another attempt that the client does not know about.
+// beginAttempt begins payment attempt number o.Attempt+1 and updates o. It returns ErrBusy if a concurrent request has
+// already begun that attempt, even if the attempt has since failed. Otherwise a delayed request, whose client has timed
+// out and retried, could begin a further attempt that the client does not know about.
 func (s Steps) beginAttempt(ctx context.Context, o *Order, req *PayRequest) (err error) {
 	now := s.Now()
 	if now.Sub(req.At) > AskedMax {

@@ -62,7 +62,8 @@ func Bank(action string) bool {
 	return false
 }
 
-// Values of Data.Trouble: the ledger is unavailable, the payment is unknown, or the action is invalid.
+// Errors that the payment page can show, as values of Data.Trouble: the ledger is unavailable, the payment is unknown,
+// or the action is invalid.
 const (
 	TroubleAway    = "away"
 	TroubleUnknown = "unknown"

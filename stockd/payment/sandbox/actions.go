@@ -142,7 +142,8 @@ func (s *Provider) scheduleAuthorization(ctx context.Context, ref string, due ti
 	return err
 }
 
-// Deferred implements order.Deferring.
+// Deferred runs one of the sandbox's outbox jobs: a delayed authorisation or a webhook delivery. It implements
+// order.Deferring.
 func (s *Provider) Deferred(ctx context.Context, topic string, payload []byte, now time.Time) error {
 	switch topic {
 	case topicAuthorize:

@@ -32,7 +32,7 @@ func (*Settings) PayForMax() time.Duration { return 0 }
 // Settlement returns nil, because the sandbox uses the generic format in docs/finance/settlements.md.
 func (*Settings) Settlement() []finance.SettlementFormat { return nil }
 
-// Defaults sets an empty URL to this node's API.
+// Defaults sets s.URL to the address of this node's API if it is empty, and removes a trailing slash.
 func (s *Settings) Defaults(n payment.Node) {
 	switch {
 	case s.URL != "":

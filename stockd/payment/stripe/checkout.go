@@ -29,9 +29,9 @@ var manualCaptureMethods = []string{"affirm", "afterpay_clearpay", "alma", "amaz
 var delayedMethods = []string{"acss_debit", "au_becs_debit", "bacs_debit", "boleto", "customer_balance", "konbini",
 	"multibanco", "nz_bank_account", "oxxo", "sepa_debit", "sofort", "us_bank_account"}
 
-// locales lists the shop's languages that Stripe Checkout supports. For any other language, Checkout uses the
-// browser's. English is not listed, because orders also store English as the fallback when the shop lacks the buyer's
-// language.
+// locales lists the order languages that are passed to Stripe Checkout as its locale. For any other language, Checkout
+// uses the browser's. English is omitted because an order also has English when the shop lacks the buyer's language,
+// which Checkout may support.
 var locales = []string{"de", "es", "fr", "it", "ja", "nl", "pl", "pt"}
 
 // refundWindow is how long iDEAL, Klarna, PayPal and several other methods accept a refund.
@@ -134,8 +134,9 @@ func withDetails(form url.Values, in order.Intent) url.Values {
 	return form
 }
 
-// withImmediateMethods returns a copy of the form that requests manual capture separately for each payment method.
-// Requesting manual capture for the whole payment would make Checkout hide the methods that do not support it.
+// withImmediateMethods returns a copy of the Checkout Session form that also allows payment methods that capture
+// immediately, such as iDEAL. It requests manual capture per method, because requesting it for the whole payment would
+// make Checkout hide the methods that do not support it.
 func withImmediateMethods(form url.Values) url.Values {
 	form = maps.Clone(form)
 	form.Del("payment_intent_data[capture_method]")

@@ -11,7 +11,7 @@ import (
 	"ticketrush/stockd/order"
 )
 
-// Metadata keys on the objects that this provider creates.
+// Metadata keys that link a Stripe object to the cluster, order, payment and refund for which it was created.
 const (
 	metaCluster = "ticketrush_cluster"
 	metaOrder   = "ticketrush_order"

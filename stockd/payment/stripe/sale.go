@@ -13,7 +13,8 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// Metadata keys that describe a sale. The order lines are split across metaSeats+"1", metaSeats+"2" and so on.
+// Metadata keys that record on a Stripe payment what it pays for, so that the order can be rebuilt if the ledger loses
+// it. The order lines are split across metaSeats+"1", metaSeats+"2" and so on.
 const (
 	metaEvent   = "ticketrush_event"
 	metaAttempt = "ticketrush_attempt"
@@ -62,7 +63,8 @@ func (m metadata) sale() (order.Sale, error) {
 	return sale, nil
 }
 
-// Sale implements order.SaleRecorder.
+// Sale returns the order and seats recorded in a payment's metadata, from which a lost order can be rebuilt. It
+// implements order.SaleRecorder.
 func (p *Provider) Sale(ctx context.Context, ref string) (order.Sale, error) {
 	if err := p.limiter.acquire(ctx); err != nil {
 		return order.Sale{}, err

@@ -38,7 +38,7 @@ func (s *Settings) On() bool { return s.Use }
 // PayForMax returns the longest payment timeout that a Checkout Session supports.
 func (*Settings) PayForMax() time.Duration { return payForMax }
 
-// Defaults sets an empty URL to Stripe's public API.
+// Defaults sets s.URL to the address of Stripe's public API if it is empty.
 func (s *Settings) Defaults(payment.Node) {
 	if s.URL == "" {
 		s.URL = apiURL

@@ -54,7 +54,8 @@ var categories = map[string]string{
 	"topup": "payout", "topup_reversal": "payout",
 }
 
-// adjustments lists the remaining known reporting categories. Stripe may add more.
+// adjustments lists the known Stripe reporting categories that a settlement import treats as balance adjustments, as
+// opposed to charges, refunds, disputes, fees or payouts. Stripe may add more.
 var adjustments = []string{
 	"advance", "advance_funding", "anticipation_repayment", "climate_order_purchase", "climate_order_refund",
 	"connect_collection_transfer", "connect_reserved_funds", "contribution", "currency_conversion",
