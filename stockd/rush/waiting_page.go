@@ -178,9 +178,9 @@ func (p *waitingPage) setPlace(to *place) {
 	}
 }
 
-// settle gets a place confirmed by the bot filter, by joining again after a proof of work or a delay. Fans compute the
-// proof only in a load test with bots, where the demo makes it cheap. Otherwise they wait, like browsers without web
-// workers.
+// settle gets the bot filter to confirm the fan's place in the queue, by joining again after a proof of work or a
+// delay. A fan (simulated buyer) solves the proof of work only in a load test with bots, where the demo lowers its
+// difficulty. Otherwise the fan waits out the delay, like a browser without web workers.
 func (p *waitingPage) settle(ctx context.Context) error {
 	needs := p.place.Settle
 	if needs == nil {
@@ -224,7 +224,8 @@ func (p *waitingPage) untilOpening(at time.Time) time.Duration {
 	return shop.Jitter(usual)
 }
 
-// loadReceipt requests the draw's receipt once, after a random delay that spreads the lobby's requests.
+// loadReceipt downloads the fan's receipt for the draw (the lobby's lottery) once. It adds a random delay (jitter), so
+// that the lobby's visitors do not all send the request at the same time.
 func (p *waitingPage) loadReceipt(ctx context.Context) error {
 	if p.receipt || p.place.Class != classDrawn {
 		return nil

@@ -45,7 +45,8 @@ func (s *status) addWarnings(ctx context.Context, out *admin.Status) {
 // no action.
 const resetShownFor = time.Hour
 
-// nodeAlarm converts a node's alarm for the admin page. Failover alarms are only warnings and name no partition.
+// nodeAlarm converts a node's alarm for the admin page. The two failover alarms, "silent-witness" and "reset", become
+// warnings. All others are critical and name the affected partition.
 func nodeAlarm(a node.AlarmEntry) admin.Alarm {
 	if a.Kind == "silent-witness" || a.Kind == "reset" {
 		return admin.Alarm{Level: "warning", Text: a.Kind + ": " + a.Text, Since: a.At}

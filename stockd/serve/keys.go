@@ -14,7 +14,7 @@ import (
 	"ticketrush/stockd/contact"
 )
 
-// Purposes for which keys are derived from the secrets file.
+// Domain separation labels for key derivation. Each derives an independent key from the same secrets file.
 const (
 	ticketsPurpose = "stockd/tickets"
 	tokensPurpose  = "stockd/tokens"
@@ -34,8 +34,9 @@ func TicketKeys(secrets *pass.Keyring) (good, withdrawn []ed25519.PrivateKey) {
 		keys(secrets.DeriveWithdrawn(ticketsPurpose, ed25519.SeedSize))
 }
 
-// limitsKeys derives a purchase-limit key from each key in the secrets file, including withdrawn ones. The second
-// result holds the fingerprints by which the ledger identifies the derived keys.
+// limitsKeys derives the keys that pseudonymise buyers for purchase limits: one from each key in the secrets file,
+// including keys withdrawn after a leak. The second result holds the fingerprints by which the ledger identifies the
+// derived keys.
 func limitsKeys(secrets *pass.Keyring) (keys, marks [][]byte) {
 	const use = "stockd/pseudonyms"
 	keys = slices.Concat(secrets.DeriveAll(use, sha256.Size), secrets.DeriveWithdrawn(use, sha256.Size))

@@ -2,7 +2,8 @@ package stock
 
 import "slices"
 
-// Allocation identifies a pool of an event's stock. Every seat and every unit of an area belongs to exactly one.
+// Allocation identifies a pool of an event's inventory, such as the public sale or seats withheld for the press. Every
+// seat and every unit of an area belongs to exactly one allocation.
 type Allocation int16
 
 const (
@@ -104,13 +105,14 @@ func (s *Segment) allocationOf(index int32) Allocation {
 	return Allocation(s.lots.of[index])
 }
 
-// mixed reports whether block b spans several allocations or has seats in an in-flight allocation move, so that
-// eligibility must be checked seat by seat.
+// mixed reports whether the seat search must check block b seat by seat instead of as a whole. That is the case if its
+// seats belong to several allocations (inventory pools), or if some are being moved to another allocation.
 func (s *Segment) mixed(b int) bool {
 	return s.lots != nil && s.lots.mixed[b>>6]>>(b&63)&1 != 0
 }
 
-// offered returns the bitmap of the free seats in block b that are eligible in the current search.
+// offered returns the bitmap of the free seats in block b that the current search may select: those in the allocations
+// passed to beginSearch, except seats that are being moved to another allocation.
 func (s *Segment) offered(b int) uint64 {
 	if !s.mixed(b) {
 		return s.free[b] & -(s.eligibleBlocks(b>>6) >> (b & 63) & 1)
@@ -195,14 +197,16 @@ func (s *Segment) freeUnits(a Allocation) (n int32) {
 	return n
 }
 
-// Lot summarizes the stock of one named (non-public) allocation in a segment.
+// Lot reports a segment's availability in one allocation (inventory pool) other than Public, such as seats withheld for
+// the press.
 type Lot struct {
 	Allocation Allocation
 	Counts     Counts
 	Run        int32 // size of the largest party that can be seated together
 }
 
-// Lots returns the non-empty named allocations and the allocation of each seat. Both are nil if all stock is public.
+// Lots returns the availability of each non-empty allocation (inventory pool) other than Public. The second result maps
+// each seat index to its allocation. Both are nil if all stock is public.
 func (s *Segment) Lots() (named []Lot, of []uint8) {
 	if s.lots == nil {
 		return nil, nil

@@ -8,12 +8,14 @@ import (
 // Outside is the pseudo-allocation that is the source of units when an area grows and their target when it shrinks.
 const Outside Allocation = -1
 
-// consolidateMs is the longest time for which a primary segment suspends rebalancing transfers while it consolidates
-// capacity for an allocation move.
+// consolidateMs is the longest time, in milliseconds, for which an area's first (primary) segment suspends capacity
+// rebalancing. During that time it collects free units from the area's other segments, to move them to another
+// allocation (inventory pool).
 const consolidateMs = 3000
 
-// Allot describes one segment's step in an allocation move. In an area, only the primary segment has units in named
-// allocations.
+// Allot instructs one segment to move free inventory between allocations (pools such as the public sale or press
+// seats), or to resize an area. In a sharded area only the first (primary) segment accepts it, because the other
+// segments have only public units.
 type Allot struct {
 	To Allocation `json:"to,omitempty"`
 	// From is the mask of source allocations. For an area it must contain only one.
@@ -44,8 +46,9 @@ func (a *Allot) Selects(index int32) bool {
 	return int(index/8) < len(a.Seats) && a.Seats[index/8]>>(index%8)&1 != 0
 }
 
-// applyAllot reserves free stock for an allocation move. The source loses it immediately; the target gains it on
-// commit. A step that moves nothing is committed too, which keeps retries idempotent.
+// applyAllot starts moving free stock from one allocation (inventory pool) to another. The source loses the stock
+// immediately; the target gains it on commit. A command that moves nothing is committed too, which keeps retries
+// idempotent.
 func (s *Segment) applyAllot(cmd *Command, now int64) Effect {
 	a := cmd.Allot
 	switch {

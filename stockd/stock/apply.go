@@ -24,12 +24,13 @@ func (s *Segment) newOp(cmd *Command, kind Kind) *Op {
 	return &box.op
 }
 
-// reject returns an effect that fails the command without a commit. It must not be used for results that depend on this
-// node still being the owner.
+// reject returns an effect that fails the command without a commit. Only a commit proves that this node still owns the
+// segment, so a result that would be wrong after a change of owner must use recordResult instead.
 func reject(code Code) Effect { return Effect{Answer: Answer{Code: code}} }
 
-// recordResult returns a KindNote operation for a final result that changes no seats. Committing the result first
-// prevents a stale owner from reporting it.
+// recordResult returns an operation (KindNote) that commits a final result, such as "sold out", without changing any
+// seats. The commit acts as a fencing check: it fails on a node that has lost ownership, so that node cannot report a
+// result from stale memory.
 func (s *Segment) recordResult(cmd *Command, code Code) Effect {
 	op := s.newOp(cmd, KindNote)
 	op.Refused = code
@@ -79,7 +80,8 @@ func (s *Segment) Apply(cmd Command, now int64) Effect {
 	return s.applyChange(&cmd, slot, s.at(slot), now)
 }
 
-// applyHoldRetry handles a retried request for an existing hold. A hold loaded from the ledger has no fingerprint in
+// applyHoldRetry makes hold creation idempotent: it replays the result for the existing hold h, or returns
+// CodeKeyReused if the payload's hash (fingerprint) differs. A hold loaded from the ledger has no fingerprint in
 // memory; in that case the ledger detects a changed payload.
 func (s *Segment) applyHoldRetry(cmd *Command, h *hold) Effect {
 	if h.fingerprint != (uuid.UUID{}) && h.fingerprint != cmd.Request.Fingerprint {
@@ -88,7 +90,8 @@ func (s *Segment) applyHoldRetry(cmd *Command, h *hold) Effect {
 	return s.recordResult(cmd, CodeReplay)
 }
 
-// applyHold selects seats or units for a new hold or leg and reserves them tentatively.
+// applyHold selects seats or units and reserves them tentatively, for a new hold or for a leg (this segment's part of a
+// multi-segment hold).
 func (s *Segment) applyHold(cmd *Command, now int64) Effect {
 	ask := &cmd.Ask
 	if !validAsk(ask) || !validQuotas(cmd.Quotas, ask) || cmd.MaxTTL < 0 || cmd.MaxTTL > ttlMax {
@@ -271,8 +274,9 @@ func (s *Segment) applyRelease(cmd *Command, h *hold) Effect {
 	return Effect{Op: s.startTransition(cmd, h, Available)}
 }
 
-// applyPayment executes a pin, unpin or sell command. It does not check the hold's deadline: the order leaves the state
-// pending_payment before the pin is requested, and from then on only the order can end the hold.
+// applyPayment executes a pin, unpin or sell command. It does not check the hold's deadline, because the hold cannot
+// expire on its own during a payment: the hold's order leaves the state pending_payment before it requests the pin, and
+// from then on only that order can end the hold.
 func (s *Segment) applyPayment(cmd *Command, h *hold, now int64) Effect {
 	if cmd.Order == (uuid.UUID{}) {
 		return reject(CodeInvalid)

@@ -32,8 +32,8 @@ func validAsk(ask *Ask) bool {
 		ask.Accessible >= 0 && ask.Accessible <= ask.Quantity
 }
 
-// chooseUnits selects new units of an area. It uses named allocations before Public, to leave public units for buyers
-// who have no alternative.
+// chooseUnits selects units of a general admission area for a new hold. Among the allocations (inventory pools) that
+// the buyer may use, it takes from Public last, to leave public units for buyers who have no alternative.
 func (s *Segment) chooseUnits(ask *Ask, now int64) (choice, Answer) {
 	if len(ask.Seats) > 0 {
 		return choice{}, Answer{Code: CodeUnknownSeat}
@@ -69,8 +69,9 @@ func typeOf(ask *Ask, i int) int16 {
 	return ask.Types[i]
 }
 
-// noStockAnswer returns CodeSoldOut if the whole segment is sold, and CodeAllHeld otherwise. In a sharded area only the
-// primary segment returns CodeSoldOut, and the ledger verifies it against the other segments and pending transfers.
+// noStockAnswer returns CodeSoldOut if the whole segment is sold, and CodeAllHeld otherwise. If an area is sharded,
+// only its first (primary) segment returns CodeSoldOut. The ledger then verifies that the other segments are sold out
+// too and that no capacity is in transit between them.
 func (s *Segment) noStockAnswer(now int64) Answer {
 	if s.sold == s.capacity && (s.layout != nil || s.no == s.home) {
 		return Answer{Code: CodeSoldOut}
@@ -78,8 +79,8 @@ func (s *Segment) noStockAnswer(now int64) Answer {
 	return Answer{Code: CodeAllHeld, FreeEstimate: s.freeEstimate(now), Moving: len(s.grants) > 0}
 }
 
-// chooseBest runs the best-available search. A party without accessible seats gets companion seats only as a last
-// resort, with TogetherAny.
+// chooseBest selects the best available seats for ask. Companion seats are meant for guests who accompany the user of
+// an accessible seat. Other parties get them only if no other seats fit and ask.Together is TogetherAny.
 func (s *Segment) chooseBest(ask *Ask, now int64) (choice, Answer) {
 	k := int(ask.Quantity)
 	rung := int8(0)

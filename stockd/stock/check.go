@@ -132,7 +132,8 @@ func (s *Segment) checkIndex() error {
 	return nil
 }
 
-// checkLists verifies that the circular lists are intact and that each hold is in the list that it records.
+// checkLists verifies the circular linked lists that track holds (expiry timers, overdue holds, pins and sub-holds).
+// Their links must be consistent, and each hold must be in the list that its list field names.
 func (s *Segment) checkLists() error {
 	linked := 0
 	walk := func(head uint32, list uint8) error {

@@ -63,15 +63,16 @@ type Command struct {
 	Allot *Allot `json:"allot,omitempty"`
 }
 
-// Request identifies a client request for idempotency. Scope is a hash of the visitor's tid or the API key, Key is a
-// hash of the Idempotency-Key header, and Fingerprint is a hash of the payload.
+// Request identifies a client request for idempotency. Scope is a hash of the caller's identity (the waiting room's
+// visitor ID or the API key), Key is a hash of the Idempotency-Key header, and Fingerprint is a hash of the payload.
 type Request struct {
 	Scope       uuid.UUID `json:"scope"`
 	Key         uuid.UUID `json:"key"`
 	Fingerprint uuid.UUID `json:"fingerprint"`
 }
 
-// Dimension is the attribute by which a purchase limit groups holds, such as the account.
+// Dimension is the kind of key under which a purchase limit counts tickets, such as per visitor, per account or per
+// identity document.
 type Dimension int16
 
 const (
@@ -88,8 +89,9 @@ const (
 // Limits is the maximum number of seats per buyer in an event, indexed by Dimension. Zero means unlimited.
 type Limits [dimensions]int32
 
-// Quota is a purchase limit. The Limit field is the maximum number of an event's seats that may be held, pinned or sold
-// under the same Key. A quota for an identity document counts one seat; any other quota counts all seats of the hold.
+// Quota is a purchase limit that a hold counts against. Limit is the maximum number of an event's seats that may be
+// held, pinned or sold under the same Key, which identifies the buyer, for example. A hold counts as one seat against
+// the quota of an identity document, and with all its seats against any other quota.
 type Quota struct {
 	Dimension Dimension `json:"dimension"`
 	Key       uuid.UUID `json:"key"` // hash of the tid, account or document

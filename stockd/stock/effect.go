@@ -16,7 +16,7 @@ const (
 	Sold
 )
 
-// Pack encodes states with two bits each, least significant bits first.
+// Pack encodes seat states compactly for availability reports: two bits per seat, least significant bits first.
 func Pack(states []State) []byte {
 	if len(states) == 0 {
 		return nil

@@ -135,8 +135,9 @@ func draftBlock(seats []SeatSpec, first int32) (blockDraft, error) {
 	return d, nil
 }
 
-// unimodalMin returns the position of the seat nearest to the focal point, provided that distances never decrease from
-// there towards either end. Otherwise it returns -1.
+// unimodalMin returns the position of a block's best seat, the one nearest to the venue's focal point, as a shortcut
+// for the seat search. It returns -1 unless the distances are unimodal: they never decrease from that seat towards
+// either end.
 func unimodalMin(seats []SeatSpec) int8 {
 	low := 0
 	for i, s := range seats {
@@ -155,8 +156,9 @@ func unimodalMin(seats []SeatSpec) int8 {
 
 func finite(f float32) bool { return !math.IsNaN(float64(f)) && !math.IsInf(float64(f), 0) }
 
-// linkRows sets the behind and shift fields of each block. Every seat votes for the block and offset of its nearest
-// seat in the next row, and the most votes win. This works for curved rows and rows of unequal length.
+// linkRows finds the block behind each block and their offset in seats (the behind and shift fields), so that a party
+// can be seated in two rows. Every seat votes for the block and offset of its nearest seat in the next row, and the
+// most votes win. This works for curved rows and rows of unequal length.
 func linkRows(drafts []blockDraft) {
 	rows := map[int32][]int{}
 	for b := range drafts {

@@ -5,11 +5,13 @@ package stock
 // attempt is in progress, and freed only after the hold was dropped, was retried or has ended. The ledger checks these
 // conditions in the flush.
 
-// legCheckMs is the interval at which a leg is checked against its hold's ledger row.
+// legCheckMs is the interval, in milliseconds, at which a leg (one segment's part of a multi-segment hold) is checked
+// against the hold's ledger row, so that the seats of an abandoned leg are freed.
 const legCheckMs = 2000
 
-// applyLegRetry handles a request for a sub-hold (leg) that already exists. If the leg belongs to another attempt, the
-// result is CodeBusy until that leg is freed.
+// applyLegRetry handles a repeated request for a leg (this segment's part of a multi-segment hold). A retry of the same
+// reservation attempt, cmd.Try, is idempotent. For any other attempt the result is CodeBusy until the existing leg is
+// freed.
 func (s *Segment) applyLegRetry(cmd *Command, h *hold) Effect {
 	switch {
 	case !h.leg:
@@ -20,7 +22,8 @@ func (s *Segment) applyLegRetry(cmd *Command, h *hold) Effect {
 	return s.recordResult(cmd, CodeReplay)
 }
 
-// applyUnleg starts freeing a held or pinned leg. The ledger rejects the operation if the hold still needs the leg.
+// applyUnleg starts freeing the held or pinned seats of a leg (this segment's part of a multi-segment hold). The ledger
+// rejects the operation if that hold still needs the leg.
 func (s *Segment) applyUnleg(cmd *Command, h *hold) Effect {
 	if h.state != Held && h.state != Paying {
 		return reject(CodeInvalid)

@@ -126,7 +126,8 @@ func (s *Segment) loadSeat(row *SeatRow) error {
 	return nil
 }
 
-// loadLists adds a loaded hold to the expiry wheel, the pin list or the leg list.
+// loadLists resumes tracking a hold loaded from the ledger. It queues an unsold leg (part of a multi-segment hold) for
+// a check against the ledger, schedules the expiry of a held hold, or adds a pinned hold to the list that Pins reads.
 func (s *Segment) loadLists(slot uint32, h *hold) {
 	switch {
 	case h.leg && h.state != Sold: // may be abandoned, so it is due for a check immediately

@@ -6,7 +6,8 @@ import (
 	"github.com/google/uuid"
 )
 
-// Quarantined is a seat or area unit that is off sale because the ledger has lost its pin or sale.
+// Quarantined is a seat or area unit that stays off sale to prevent a double sale: it was pinned or sold, but the
+// ledger lost that commit in a data loss.
 type Quarantined struct {
 	Seat  SeatID // a unit may have been created by another segment of the area
 	Hold  uuid.UUID
@@ -17,14 +18,16 @@ type Quarantined struct {
 // tentative, so its seats count as held, it never expires, and no command changes it.
 var quarantineHold = uuid.Max
 
-// Quarantine takes seats off sale until the next Load. A seat that is in use is withheld once it becomes free, unless
-// it is sold to the order recorded in its entry.
+// Quarantine takes seats off sale until the next Load, to avoid selling them twice after the ledger has lost data. A
+// seat that is in use is taken off sale once it becomes free. A seat that is already sold to its Quarantined.Order
+// needs no quarantine and is skipped.
 func (s *Segment) Quarantine(seats []Quarantined) {
 	s.quarantined = slices.Clone(seats)
 	s.withholdQuarantined()
 }
 
-// withholdQuarantined moves the pending seats that are free into the quarantine's hold.
+// withholdQuarantined takes the seats in s.quarantined off sale if they are free, by adding them to the placeholder
+// hold quarantineHold. Seats that another buyer is using stay in the list for a later call.
 func (s *Segment) withholdQuarantined() {
 	pending := len(s.quarantined)
 	s.quarantined = slices.DeleteFunc(s.quarantined, func(q Quarantined) bool {

@@ -2,8 +2,8 @@ package stock
 
 import "slices"
 
-// validQuotas reports whether the list has either no identity document quotas or one per ticket, and none of them is
-// bound to a seat yet.
+// validQuotas reports whether a hold request's purchase limits are well-formed. Either no ticket in ask has a quota for
+// its holder's identity document, or every ticket has one. No quota may name a seat yet.
 func validQuotas(quotas []Quota, ask *Ask) bool {
 	documents := 0
 	for _, q := range quotas {
@@ -17,7 +17,8 @@ func validQuotas(quotas []Quota, ask *Ask) bool {
 	return documents == 0 || documents == len(ask.Seats)+int(ask.Quantity)
 }
 
-// bindDocuments returns quotas with each document bound to the seat chosen for its ticket. It does not modify quotas.
+// bindDocuments returns the purchase limits in quotas, with each identity document's quota bound to the seat chosen for
+// its ticket. It does not modify quotas.
 func (s *Segment) bindDocuments(quotas []Quota, chosen []heldSeat) []Quota {
 	if !slices.ContainsFunc(quotas, isDocument) {
 		return quotas
@@ -37,7 +38,8 @@ func (s *Segment) bindDocuments(quotas []Quota, chosen []heldSeat) []Quota {
 	return out
 }
 
-// quotasFor returns the quotas that the given seats of h count against: their own documents and all hold-wide quotas.
+// quotasFor returns the purchase limits that the given seats of h count against: the quotas of the identity documents
+// bound to those seats, and all quotas that apply to the whole hold.
 func (s *Segment) quotasFor(h *hold, seats []heldSeat) []Quota {
 	if !slices.ContainsFunc(h.quotas, isDocument) {
 		return h.quotas
@@ -72,9 +74,10 @@ func (q Quota) Count(quantity int32) int32 {
 	return quantity
 }
 
-// A limit outcome encodes the dimension and the number of seats used, so that a retry can rebuild the same response
-// from the stored outcome. To fit the ledger's int2, the first dimensions get a large range and the others a small one.
-// The encoding must match the SQL function ledger.over_limit.
+// These constants encode "purchase limit exceeded" as an Outcome. The value includes which limit was exceeded (its
+// Dimension) and the number of seats already used, so that a retry can rebuild the same response from the stored
+// outcome. To fit the ledger's int2 column, the first dimensions get a large range of values and the others a small
+// one. The encoding must match the SQL function ledger.over_limit.
 const (
 	outcomeLimit     Outcome = 100
 	outcomeLimitSpan Outcome = 10000

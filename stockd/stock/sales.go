@@ -2,7 +2,8 @@ package stock
 
 import "github.com/google/uuid"
 
-// Sale is a seat or area unit that is pinned or sold, as of its last committed movement.
+// Sale records that a seat or area unit is pinned or sold, as of its last commit. Nodes keep such records as evidence
+// in case the ledger loses commits.
 type Sale struct {
 	Event   EventID
 	Seat    SeatID

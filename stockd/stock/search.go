@@ -39,8 +39,9 @@ func (s *Segment) inCategories(b int, w uint64, f filter) uint64 {
 	return w
 }
 
-// generalSeats returns the offered seats in block b, of any category, without accessible seats and (unless f includes
-// them) companion seats. Only these seats can become orphans.
+// generalSeats returns the bitmap of the seats in block b that count for the rule against orphans (isolated free
+// seats). These are the free seats that the search may select, in any category. Accessible seats never count, and
+// companion seats count only if f includes them.
 func (s *Segment) generalSeats(b int, f filter) uint64 {
 	blk := &s.layout.blocks[b]
 	if f.companions {
@@ -49,8 +50,9 @@ func (s *Segment) generalSeats(b int, f filter) uint64 {
 	return s.offered(b) &^ blk.special
 }
 
-// candidateBlocks returns the i-th 64-bit word of the given bitset of blocks, restricted to the searched allocations
-// and f's categories. If f includes companion seats, it starts from all blocks instead of the bitset.
+// candidateBlocks returns 64 bits of the bitset of blocks that the seat search must visit: word i of set, restricted to
+// the searched allocations and f's categories. If f includes companion seats, which the search index omits, it ignores
+// set and starts from all blocks.
 func (s *Segment) candidateBlocks(set []uint64, i int, f filter) uint64 {
 	w := set[i]
 	if f.companions {

@@ -63,8 +63,8 @@ func (s *Segment) freeAccessible(cats uint64) []int32 {
 	return free
 }
 
-// pickAroundAnchor fills s.picked with seats close to the accessible seat anchor and returns the sum of their gaps to
-// it.
+// pickAroundAnchor fills s.picked with up to k seats close to anchor, an accessible seat. It returns the sum of their
+// distances from anchor, as scored by Segment.gap; a lower sum means a more compact party.
 func (s *Segment) pickAroundAnchor(anchor int32, accessible []int32, k int, ask *Ask) int {
 	byGap := func(a, b int32) int {
 		return cmp.Or(cmp.Compare(s.gap(anchor, a), s.gap(anchor, b)), cmp.Compare(a, b))

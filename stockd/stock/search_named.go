@@ -5,11 +5,13 @@ import (
 	"slices"
 )
 
-// farGap is the minimum gap between seats that are in neither the same nor neighbouring blocks.
+// farGap is the base distance score that Segment.gap gives to seats in neither the same nor neighbouring blocks, so
+// that they rank behind all nearby seats.
 const farGap = 1 << 20
 
-// gap scores how far apart seats a and b are. It counts seats within a block, uses the neighbour rank for nearby
-// blocks, and otherwise compares distances to the focal point.
+// gap scores how far apart seats a and b are; lower is closer. Within a block, the score is their distance in seats.
+// For neighbouring blocks, it grows with the position of b's block among the nearest blocks of a's. Otherwise it is
+// farGap plus the difference between their distances to the venue's focal point.
 func (s *Segment) gap(a, b int32) int {
 	blockA, _ := s.layout.bit(a)
 	blockB, _ := s.layout.bit(b)

@@ -161,7 +161,8 @@ func (s *Segment) rollback(op *Op, outcome Outcome, slot uint32, h *hold, now in
 	return answer
 }
 
-// settleNote returns the result of a KindNote operation.
+// settleNote returns the client's result for an operation that changes no seats and was committed only to confirm a
+// rejection or an idempotent replay (KindNote).
 func (s *Segment) settleNote(op *Op, outcome Outcome, slot uint32, found bool, now int64) Answer {
 	var answer Answer
 	switch outcome {

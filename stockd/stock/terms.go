@@ -22,8 +22,9 @@ type Discount struct {
 	Types   uint32 `json:"types,omitempty"`  // mask of eligible ticket types; 0 means all
 }
 
-// Quota encodes t as an unlimited quota, so that it is committed with its hold and loaded by later owners. Part of the
-// key is derived from r, to avoid lock contention on a single counter row.
+// Quota encodes the price version and discount in t as a pseudo purchase limit with no maximum. A hold's quotas are
+// committed with it and loaded by later owners, so this persists its prices too. The ledger keeps one counter row per
+// quota key; part of the key is derived from r, so that holds with equal prices do not contend for one row lock.
 func (t Terms) Quota(r Request) Quota {
 	q := Quota{Dimension: DimensionTerms, Limit: Unlimited}
 	binary.BigEndian.PutUint64(q.Key[:], uint64(t.Version)<<48|uint64(t.Discount.Percent)<<40|uint64(t.Discount.Amount))

@@ -6,7 +6,7 @@ import (
 	"github.com/google/uuid"
 )
 
-// transfer is an in-flight capacity transfer.
+// transfer is an uncommitted transfer of n units of capacity to or from another segment of the same area.
 type transfer struct {
 	kind Kind
 	n    int32
@@ -69,8 +69,9 @@ func (s *Segment) checkGrants() error {
 	return nil
 }
 
-// SharesMax is the maximum number of segments per area. Consolidation costs one call per segment, and more would not
-// add throughput: sixteen owners already outpace the ledger.
+// SharesMax is the maximum number of segments into which an area is sharded. Collecting an area's last free units in
+// one segment costs one call per segment. More segments would not add throughput either: sixteen owners already outpace
+// the ledger.
 const SharesMax = 16
 
 // SplitArea divides an area's capacity evenly into segments of at most limit units and returns their capacities,
@@ -91,7 +92,8 @@ func SplitArea(capacity, limit int32) []int32 {
 	return parts
 }
 
-// Share is the last reported free count of one segment of an area. It may be stale, so it is only a hint.
+// Share is the input for rebalancing capacity within a sharded area: the number of free units that one segment last
+// reported. It may be stale, so it is only a hint.
 type Share struct {
 	No   SegmentNo
 	Free int32
@@ -104,7 +106,8 @@ type Grant struct {
 	Quantity int32
 }
 
-// Untaken is a capacity transfer that was sent but not yet received.
+// Untaken is a capacity transfer between two segments of an area that the sender has committed but the receiver has not
+// yet been credited with.
 type Untaken struct {
 	ID    uuid.UUID
 	Event EventID
@@ -114,8 +117,9 @@ type Untaken struct {
 // All is the Grant.Quantity that transfers all free units.
 const All = MaxIndex
 
-// Tail returns the number of free units at or below which an area is consolidated in its primary segment. The threshold
-// is one maximum-size hold per segment, capped at an eighth of the area's capacity (the opened parameter).
+// Tail returns the number of free units at or below which a sharded area moves them all to its first (primary) segment,
+// so that the last tickets are not fragmented. The threshold is one maximum-size hold per segment, capped at an eighth
+// of the area's capacity (the opened parameter).
 func Tail(segments int, opened int32) int32 {
 	return max(1, min(int32(segments)*QuantityMax, opened/8))
 }

@@ -13,8 +13,10 @@ type Life struct {
 	RemainingMs int64
 }
 
-// Lives returns the remaining TTL of each committed hold whose deadline differs from the ledger's, sorted by ID. The
-// TTL of an overdue hold is 0. Deadlines differ only after a crash, or after a handover that passed on such TTLs.
+// Lives returns the remaining TTLs that a partition handover must pass to the next owner, sorted by hold ID. It
+// includes only committed holds whose in-memory deadline differs from the one in the ledger. That happens when the
+// deadline was adjusted on loading: after a crash, or after an earlier handover that passed on such TTLs. The TTL of an
+// overdue hold is 0.
 func (s *Segment) Lives(now int64) []Life {
 	var lives []Life
 	for id, slot := range s.byID {

@@ -20,7 +20,8 @@ type wheelPage struct {
 	n    int32
 }
 
-// Values of hold.list.
+// Values of hold.list, which names the linked list that tracks a hold: none, the expiry timing wheel, overdue holds,
+// pinned holds, or legs (parts of multi-segment holds).
 const (
 	listNone uint8 = iota
 	listWheel

@@ -39,7 +39,8 @@ const (
 	HoldEnded                    // the seats were released or sold
 )
 
-// WideRow is the state and attempt number in the ledger row of a multi-segment hold.
+// WideRow is the ledger's state of a hold that spans several segments. Each segment uses it to decide whether to keep
+// or free its part of the hold. Try numbers the attempts to reserve all parts.
 type WideRow struct {
 	Hold  uuid.UUID
 	State HoldState

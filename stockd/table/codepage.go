@@ -8,8 +8,9 @@ import (
 	"golang.org/x/text/encoding/charmap"
 )
 
-// sharedLetters maps each byte to the character that it encodes in all of the western European, central European,
-// northern European and Turkish code pages, such as ä, ö, ü, ß and é. Bytes on which these code pages differ map to 0.
+// sharedLetters decodes the non-ASCII bytes that are safe to read without knowing a CSV file's code page. These bytes,
+// such as those of ä, ö, ü, ß and é, mean the same in the western European, central European, northern European and
+// Turkish code pages. All other bytes map to 0.
 var sharedLetters = func() (sure [256]rune) {
 	for i := 0x80; i < 0x100; i++ {
 		r := charmap.Windows1252.DecodeByte(byte(i))

@@ -34,7 +34,8 @@ type header struct {
 // complete reports whether the row has all required columns.
 func (h *header) complete() bool { return h != nil && len(h.missing) == 0 }
 
-// fits reports whether the row has all required columns and was not rejected as possibly being data.
+// fits reports whether the row is usable as the header: it has all required columns, and has not been rejected as a
+// possible data row.
 func (h *header) fits() bool { return h.complete() && h.rejection == "" }
 
 // matches returns the number of cells that match a column of the layout. It returns 0 if h is nil.

@@ -65,18 +65,19 @@ func matchBest(layouts []Layout, line int, cells []string) (best *header) {
 }
 
 // credible reports whether a row with all required columns is likely to be a header rather than data. That is the case
-// if none of its required headings is ambiguous, or if it consists of several headings and nothing else.
+// if no required heading could also be a data value (as "Guest" could), or if the row consists of several known
+// headings and nothing else.
 func (h *header) credible() bool { return h.ambiguous == "" || h.found > 1 && h.found == h.filled }
 
-// markAmbiguous marks the row as unusable because its ambiguous heading may be a data value.
+// markAmbiguous rejects the row as a header because one of its headings, such as "Guest", may instead be a data value.
 func (h *header) markAmbiguous() {
 	i := slices.Index(h.names, h.ambiguous)
 	h.rejection = fmt.Sprintf("may be data or the header, because %.40q can be a value or a heading: "+
 		"begin the table with a header that has the column %s", h.ambiguous, h.layout.Columns[i].Name)
 }
 
-// replaces reports whether h should replace an earlier header candidate, which has all required columns but appears to
-// be only a title.
+// replaces reports whether h is the real header and the earlier row in the above parameter only a title, even though
+// that row also has all required columns.
 func (h *header) replaces(above *header) bool {
 	switch {
 	case !h.fits() || h.hasValue && above.ambiguous == "" && above.layout == h.layout:
@@ -87,8 +88,8 @@ func (h *header) replaces(above *header) bool {
 	return h.found == above.found && h.ambiguous == "" && (above.ambiguous != "" || h.width > above.width)
 }
 
-// mayHeadTable reports whether h, a candidate that a later row has replaced, could still be a real header, so that the
-// lines below it may be data. A label such as "Name:" is not a header.
+// mayHeadTable reports whether h, a header candidate that was dropped in favour of a later row, might be a real header
+// after all. If so, skipping the lines below it could lose data. A label such as "Name:" is not a header.
 func (h *header) mayHeadTable(layout *Layout) bool {
 	isLabel := slices.ContainsFunc(h.names, func(name string) bool { return strings.HasSuffix(name, ":") })
 	return h.found > 1 && h.found == h.filled ||

@@ -7,8 +7,8 @@ import (
 	"strings"
 )
 
-// overflowMax is the maximum number of line numbers in the summary note, which covers the lines that are skipped after
-// notesMax is reached.
+// overflowMax limits the line numbers listed in the summary of skipped lines. The first notesMax skipped lines get a
+// note each, and all later ones share that summary.
 const overflowMax = 200
 
 // Skip records that the caller has skipped the row, as a note in the result of Read. The reason is a clause such as "it

@@ -70,8 +70,8 @@ func (r *Row) Heading(column string) string { return r.table.header.names[r.inde
 // Filled reports whether a cell has content, even content that Text rejects.
 func (r *Row) Filled(column string) bool { return r.text(r.index(column)) != "" }
 
-// IsTotal reports whether the row begins with a word for a total. Read skips such rows itself if a required column is
-// empty in them.
+// IsTotal reports whether the row looks like a spreadsheet's summary row: it begins with a word such as "total" or
+// "sum". Read skips such a row itself only if one of its required cells is empty.
 func (r *Row) IsTotal() bool { return hasTotal(r.cells) }
 
 // HasTotalIn reports whether the cell in the given column contains a word such as "total". It ignores such words that

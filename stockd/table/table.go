@@ -39,7 +39,8 @@ type Column struct {
 	Ambiguous []string
 }
 
-// Layout is a set of columns that belong together. Headings match without regard to case, spaces and punctuation.
+// Layout is a schema that a caller accepts for an imported table: a named set of columns. Headings match without regard
+// to case, spaces and punctuation.
 type Layout struct {
 	Name    string
 	Columns []Column

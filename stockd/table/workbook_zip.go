@@ -23,7 +23,8 @@ var (
 	errDirectorySize = errors.New("the zip directory is too large")
 )
 
-// meteredSource fails with errDirectorySize once more than remaining bytes have been read.
+// meteredSource limits the bytes read while a zip directory is parsed, because zip.NewReader allocates memory for every
+// entry. It fails with errDirectorySize once the budget in the remaining field is exceeded.
 type meteredSource struct {
 	Source
 	remaining int64

@@ -195,8 +195,9 @@ func median[T cmp.Ordered](runs []trial, of func(trial) T) T {
 	return all[len(all)/2]
 }
 
-// ratio compares two systems round by round, and formats the median and range of the ratios. It skips rounds in which
-// either system stalled or measured no positive value, as happens when a process exits with uncounted CPU time.
+// ratio divides a metric of each trial in mine by that of the same round's trial in theirs, and formats the median and
+// range of the ratios. The of callback extracts the metric. It skips rounds in which either system stalled or measured
+// no positive value, as happens when a process exits with uncounted CPU time.
 func ratio(mine, theirs []trial, of func(trial) float64) string {
 	var all []float64
 	for i := range theirs {

@@ -28,8 +28,9 @@ const (
 	usualInside       = 5_000
 )
 
-// The largest factors by which a linear cost and a constant cost may grow when the size grows tenfold. They exceed the
-// ideal factors of 10 and 1 to allow for noise.
+// Pass thresholds of the scalability benchmark. When the deployment grows tenfold, a cost that should be linear may
+// grow by a factor of linearBound, and one that should be constant by constantBound. They exceed the ideal factors of
+// 10 and 1 to allow for noise.
 const (
 	linearBound   = 15
 	constantBound = 3

@@ -16,10 +16,11 @@ import (
 	"ticketrush/client/shop"
 )
 
-// The account farming attacks use ten clients with 100 accounts each. One account in five predates the sale. Each
-// account joins the lobby from ten browsers, across all edges. In addition, 100 fans join once, with one account each.
+// These account farming (Sybil) attacks try to gain extra entries in the draw, the lobby's lottery. They use ten
+// clients with 100 accounts each. One account in five predates the sale. Each account joins the lobby from ten
+// browsers, across all edges. In addition, 100 fans (legitimate visitors) join once, with one account each.
 //
-// The metric is the number of places in the draw's sealed list minus the number of eligible accounts.
+// The metric is the difference between the number of entries in the draw and the number of eligible accounts.
 var (
 	accountFarmer = newAccountFarmer("accounts", "over one for each account that is old enough",
 		"since created_at 2026-01-01", 5)

@@ -8,7 +8,8 @@ import (
 	"strconv"
 )
 
-// variant is a configuration in which an attack is measured.
+// variant is a configuration in which an attack scenario is measured: with the bot filter, without it, or as a control
+// run with no attack.
 type variant int
 
 const (
@@ -60,7 +61,7 @@ type adversary struct {
 	run        func(ctx context.Context, s *scenario) (float64, error)
 }
 
-// sells reports whether the adversary's rooms have events.
+// sells reports whether the attack needs tickets on sale behind its waiting rooms, rather than only a queue.
 func (a *adversary) sells() bool { return a.capacity > 0 || len(a.rows) > 0 }
 
 // variants returns the variants that need a room.
@@ -74,7 +75,8 @@ func (a *adversary) variants() []variant {
 	return []variant{filtered, unfiltered}
 }
 
-// currentVariants returns the variants that run on unmodified nodes.
+// currentVariants returns the variants of the attack that run on the regular stockd build. It omits the unfiltered
+// variant if that needs the baseline build, which has defences patched out.
 func (a *adversary) currentVariants() []variant {
 	if a.needsBaseline {
 		return slices.DeleteFunc(a.variants(), func(v variant) bool { return v == unfiltered })

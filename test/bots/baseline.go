@@ -28,7 +28,8 @@ func needsBaseline(list []adversary) bool {
 
 func (b *bench) baselineStockd() string { return filepath.Join(b.dir, "stockd") }
 
-// buildBaseline builds stockd with baselineChanges, if an adversary needs it.
+// buildBaseline builds a stockd binary with bot defences patched out (see baselineChanges), if any attack in list needs
+// it for comparison.
 func (b *bench) buildBaseline(list []adversary) error {
 	if !needsBaseline(list) {
 		return nil
@@ -37,7 +38,8 @@ func (b *bench) buildBaseline(list []adversary) error {
 	return mutants.Build(b.baselineStockd(), "./stockd", baselineChanges...)
 }
 
-// attackBaseline restarts the nodes with the baseline binary, and runs the unfiltered variants that need it.
+// attackBaseline measures attacks against an undefended deployment. It restarts the nodes with the baseline binary,
+// which has bot defences patched out, and runs the unfiltered variant of each attack that needs that binary.
 func (b *bench) attackBaseline(ctx context.Context, list []adversary) error {
 	if !needsBaseline(list) {
 		return nil

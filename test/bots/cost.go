@@ -13,8 +13,9 @@ import (
 	"ticketrush/client/shop"
 )
 
-// These entries measure the filter's overhead without an attack. passCost uses a real edge. The others call the filter
-// directly, because on a shared machine a join's latency varies by more than their bounds.
+// These scenarios measure the bot filter's overhead without an attack: per admitted request, per join, and in memory.
+// passCost uses a real edge. The others call the filter directly, because on a shared machine the noise in a join's
+// latency exceeds the overhead that they allow.
 var (
 	passCost = adversary{
 		name: "cost-pass", about: "places that the filter looks at while somebody inside sends a thousand requests",

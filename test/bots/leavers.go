@@ -13,12 +13,12 @@ import (
 	"ticketrush/client/shop"
 )
 
-// leavers is an attack in which bots claim a pass when called, release it immediately, and replay their original place
-// token to claim another.
+// leavers is a replay attack in which bots claim a pass when their turn comes, release it immediately, and resend their
+// original place token to claim another.
 //
-// The metric is the fans' share of the passes up to the last fan's rank, divided by their share of the free places. A
-// bot's repeat pass counts only while some fan has not been called. Later passes use capacity that no fan needs, and
-// their number depends on when the last fan polls.
+// The metric is the share of passes that go to fans (legitimate visitors), divided by their fair share: their fraction
+// of the places that needed no proof of work or delay. A bot's repeat pass counts only while some fan is still waiting
+// for a turn. Later passes use capacity that no fan needs, and their number depends on when the last fan polls.
 var leavers = adversary{
 	name: "leavers", about: "passes for fans beside bots that claim and leave, over their share of the free places",
 	bound: atLeast(0.95), options: "rate 40",
@@ -115,7 +115,8 @@ func (l *leaverRun) bot(ctx context.Context, bot place) {
 	}
 }
 
-// watchFrontier polls until ctx is done, and returns the latest time at which the last fan had not been called.
+// watchFrontier polls the room's frontier until ctx is done. It returns the latest time at which the frontier had not
+// yet reached the last fan (legitimate visitor) in the queue.
 func (l *leaverRun) watchFrontier(ctx context.Context) (uncalled time.Time) {
 	for v := l.visitor(l.network(), 0); shop.Sleep(ctx, time.Second/4) == nil; {
 		var doc struct {

@@ -45,7 +45,8 @@ const (
 	fanRetry      = 5 * time.Second // if the response has no retry delay
 )
 
-// pairsAndSingles returns row lengths: one row of two seats per released hold, and two rows of one seat.
+// pairsAndSingles returns the row lengths of the seating chart in which bots compete for adjacent seats: one row of two
+// seats for each hold that the scenario releases, and two rows of one seat.
 func pairsAndSingles() []int { return append(slices.Repeat([]int{2}, releasedHolds), 1, 1) }
 
 // snipe takes tickets off sale with the hold requests that the held callback returns. It then releases those holds one

@@ -97,13 +97,15 @@ func (b *Bundle) Check() error {
 	return err
 }
 
-// CodeHash returns the hash of a code for Bundle.Codes.
+// CodeHash returns the truncated SHA-256 hash of a ticket code, as stored in Bundle.Codes. Gates use it to tell genuine
+// tickets from forgeries after a signing key has leaked.
 func CodeHash(code string) []byte {
 	sum := sha256.Sum256([]byte(code))
 	return sum[:16]
 }
 
-// SetKeys replaces Keys and Withdrawn.
+// SetKeys replaces the public keys with which the gate verifies ticket signatures: the valid keys (b.Keys) and those
+// withdrawn after a leak (b.Withdrawn).
 func (b *Bundle) SetKeys(keys order.TicketKeys) {
 	b.Keys, b.Withdrawn = map[string][]byte{}, nil
 	for i, key := range keys.Good {

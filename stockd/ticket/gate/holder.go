@@ -29,8 +29,9 @@ func holderCipher(code string) cipher.AEAD {
 	return aead
 }
 
-// Seal encrypts a holder's name with a key derived from the ticket's code. document is the 16-byte keyed hash of the
-// holder's identity document, or nil.
+// Seal encrypts a ticket holder's name for Bundle.Holders. The key is derived from the ticket's code, so a gate can
+// read the name only after scanning the ticket. The document parameter is the 16-byte keyed hash of the holder's
+// identity document, or nil.
 func Seal(code string, salt []byte, name string, document []byte) []byte {
 	aead := holderCipher(code)
 	plain := append([]byte{byte(len(salt)), byte(len(document))}, salt...)

@@ -20,7 +20,8 @@ type seatKey struct {
 	Seat  stock.SeatID `json:"seat"`
 }
 
-// seatRecord is a line of a seats file.
+// seatRecord maps one scanned ticket to its seat. It is one JSON line of the seats file that accompanies a gate's scan
+// log.
 type seatRecord struct {
 	Ticket uuid.UUID `json:"ticket"`
 	seatKey
@@ -30,11 +31,12 @@ func (r seatRecord) line() []byte {
 	return fmt.Appendf(nil, `{"ticket":"%s","event":"%s","seat":%d}`+"\n", r.Ticket, r.Event, r.Seat)
 }
 
-// Seats maps scanned tickets to their seats. The zero value is empty.
+// Seats maps scanned tickets to their seats, so that a gate can detect two different tickets for one seat. The zero
+// value is empty.
 //
-// The mapping has its own file next to the log, because older gates reject unknown fields in a log. A seat is synced to
-// disk before its scan, and counts as admitted only if the log has that scan. A crash between the two writes is
-// therefore harmless, as is a seats file that outlives its log.
+// The mapping has its own file next to the scan log, because older gates reject unknown fields in a log. A seat is
+// synced to disk before its scan, and counts as admitted only if the log has that scan. A crash between the two writes
+// is therefore harmless, as is a seats file that outlives its log.
 type Seats struct {
 	byTicket map[uuid.UUID]seatKey
 	records  []seatRecord

@@ -18,7 +18,8 @@ func (m module) rotated(quarters int) module {
 	return m
 }
 
-// mark is a module (barcode cell) of a fixed pattern, whose colour is the same in every code.
+// mark is a reference point for aligning the sampling grid with a barcode: a module (cell) whose colour is the same in
+// every code, such as part of a finder pattern.
 type mark struct {
 	module
 

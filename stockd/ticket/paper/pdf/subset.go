@@ -16,8 +16,8 @@ type glyph struct {
 	text string
 }
 
-// invisibleGlyph is the ID of an empty, zero-width glyph. It represents a character that is drawn as part of a
-// ligature.
+// invisibleGlyph is the ID of an empty, zero-width glyph. It is a placeholder for a character that is drawn as part of
+// a ligature, so that text extraction still finds that character.
 const invisibleGlyph = math.MaxUint32
 
 // subset collects and renumbers the glyphs of a font that a document uses.
