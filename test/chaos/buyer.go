@@ -86,7 +86,8 @@ func (b *buyer) choose() (segments []int, items []shop.HoldItem) {
 	}
 }
 
-// rejectedAfterRetry is the name of the counter for rejected holds that may still have a duplicate request in flight.
+// rejectedAfterRetry names the counter of hold requests that were rejected and may have been sent more than once. The
+// other copy may still succeed, so the final check tolerates one unacknowledged hold in the ledger for each.
 const rejectedAfterRetry = "refused, perhaps with a copy on its way"
 
 // hold requests a hold on items and records it in the history. It reports whether the hold was granted.

@@ -10,8 +10,8 @@ import (
 // cutWait limits how long a planned connection reset waits for a flush to interrupt.
 const cutWait = 2 * time.Second
 
-// cutOffsets returns the given number of byte offsets at each end of a message. Negative offsets count from the
-// message's end.
+// cutOffsets returns the byte offsets at which cutBytes resets a connection: the first and the last few of a message.
+// The edge parameter is the number at each end. Negative offsets count from the message's end.
 func cutOffsets(edge int) (steps []int) {
 	for n := range edge {
 		steps = append(steps, n)

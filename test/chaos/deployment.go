@@ -126,8 +126,9 @@ func start(ctx context.Context, o Options, needs requirement) (d *deployment, er
 	return d, err
 }
 
-// nodeSettings returns a node's configuration. A state file gives the node an additional way to detect lost commits. It
-// is therefore set for faults that must not cause a halt, and omitted for faults that must.
+// nodeSettings returns a node's configuration. It includes a state file, an additional way to detect lost commits, only
+// if the deployment loses none. That tests that the file causes no false halt of sales, and that a real loss is
+// detected without it.
 func (d *deployment) nodeSettings(node int) map[string]string {
 	s := maps.Clone(settings)
 	switch {

@@ -105,8 +105,8 @@ func readSeatIndex(ctx context.Context, w *endpoint) (*seatIndex, error) {
 	return p, nil
 }
 
-// seatID returns the ledger's ID for the label of a seat or an area unit. The shares parameter lists the area's shards,
-// primary first. Unit numbers are assigned to them round-robin.
+// seatID returns the ledger's ID for the label of a seat or an area unit. The shares parameter lists the segments that
+// the area is split into, in order; the area's unit numbers are dealt to them round-robin.
 func (p *seatIndex) seatID(label string, shares []stock.SegmentNo) int64 {
 	if id, ok := p.at[label]; ok {
 		return id

@@ -55,7 +55,8 @@ type Fault struct {
 	run func(ctx context.Context, d *deployment) (took time.Duration, err error)
 }
 
-// The longest availability gaps that ticketrush is designed to have.
+// The design targets for the longest availability gap (a period in which no request succeeds), by kind of fault: a
+// planned change, a quick restart, a takeover of a node's partitions, a Postgres outage and a Postgres failover.
 const (
 	boundPlanned  = 150 * time.Millisecond
 	boundRestart  = 500 * time.Millisecond
@@ -107,8 +108,8 @@ func nodeFaults() []Fault {
 	}
 }
 
-// victim is the index of the node that faults target. It is not the first node, which the edge queries first for
-// routes.
+// victim is the index of the node that faults target. It is not node 0, because the edge queries that node first to
+// find out which node owns what.
 const victim = 1
 
 func kill(ctx context.Context, d *deployment) (time.Duration, error) {

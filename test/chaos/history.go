@@ -40,7 +40,8 @@ const (
 
 var stateNames = map[state]string{stateFree: "free", stateHeld: "held", stateSold: "sold"}
 
-// seat is the model of one seat. A sold seat keeps the ID of the hold that it was sold through.
+// seat is the state of one seat in the sequential model that the linearizability check compares operations with. A sold
+// seat keeps the ID of the hold that it was sold through.
 type seat struct {
 	state state
 	hold  uuid.UUID // set for stateHeld and stateSold

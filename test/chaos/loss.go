@@ -142,8 +142,8 @@ func (d *deployment) sellSurvivors(ctx context.Context) (seats []string, err err
 	return seats, nil
 }
 
-// sellTargets calls the diverge callback, after which commits will be lost, and then sells the target seats. Half of
-// the seats are held before that call.
+// sellTargets sells the seats whose sales the ledger is about to lose. It holds half of them, calls diverge, holds the
+// rest, and then buys them all. Commits made after diverge will be lost, so only the first half of the holds survive.
 func (d *deployment) sellTargets(ctx context.Context, diverge func() error) ([]target, error) {
 	ctx, cancel := context.WithTimeout(ctx, outageMax)
 	defer cancel()

@@ -10,9 +10,9 @@ import (
 	"ticketrush/client/shop"
 )
 
-// organiser simulates an event organiser who moves stock between three allocations and resizes the area during the
-// sale. The allocation "back" is closed to buyers, and "open" is available to all. At the end, the size of each must
-// match the sum of the acknowledged moves.
+// organiser simulates an event organiser who resizes the standing area and moves stock between three allocations (named
+// shares of the inventory) during the sale: "public", "back", which is closed to buyers, and "open", which is not. At
+// the end, the sizes of "back" and "open" must match the acknowledged moves.
 type organiser struct {
 	crowd    *crowd
 	endpoint *endpoint
@@ -97,8 +97,8 @@ func (o *organiser) move(ctx context.Context, call func(*shop.Client) (shop.Move
 
 const movesMade = "moves of stock"
 
-// verify compares the named allocations with the acknowledged moves. It does not check the area's capacity, because
-// reconciliation does.
+// verify checks that the size of each allocation that the organiser created equals the net quantity of the acknowledged
+// moves into it. The standing area's capacity is left to the ledger's reconciliation.
 func (o *organiser) verify(ctx context.Context, r *Report) {
 	all, err := shop.New(o.endpoint.options).Allocations(ctx, eventSlug, false)
 	if err != nil || o.crowd.tally.count(movesMade) == 0 {

@@ -152,11 +152,12 @@ func (l *link) end() {
 	}
 }
 
-// flushMark identifies the flush statement in a Parse message.
+// flushMark is the SQL text by which the proxy recognises a connection that sends flushes. It appears in the Postgres
+// protocol's Parse message, which prepares the statement.
 var flushMark = []byte("ledger.flush(")
 
-// pass blocks while the direction is stalled. It returns the number of bytes to forward, and whether the connection
-// stays open.
+// pass applies the injected faults to data that was read from connection l. It blocks while direction w is stalled, and
+// then returns how many bytes of data to forward and whether the connection stays open.
 func (p *proxy) pass(l *link, w direction, data []byte) (keep int, live bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

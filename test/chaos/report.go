@@ -67,7 +67,8 @@ func (f Failover) String() string {
 		f.Lost, f.Halted.Milliseconds(), f.Resumed.Milliseconds())
 }
 
-// Tickets counts the tickets that buyers received and returned, and those accepted at each entrance.
+// Tickets counts the tickets that buyers received and returned, and those accepted by the offline gate scanner and by
+// the online check-in.
 type Tickets struct {
 	Received, Returned int
 	Gate, Online       int

@@ -15,8 +15,9 @@ import (
 	roomhost "ticketrush/room/host"
 )
 
-// The harness opens one waiting room per node, so that every node fault hits a room's owner. Passes outlast a takeover,
-// and slots are few so that they are reused constantly.
+// The settings and load of the test's waiting rooms. There is one room per node, so that every node fault hits a room's
+// owner. Passes stay valid for longer than a change of owner takes, and slots are few so that they are reused
+// constantly.
 var (
 	roomSettings    = room.Settings{Rate: 20, MaxActive: 12, PassLife: 15 * time.Second, Grace: time.Second}
 	waitingVisitors = 18 // concurrent visitors per room
@@ -157,7 +158,8 @@ func (w *testRooms) close() {
 	}
 }
 
-// waitingEdge is one edge of a room.
+// waitingEdge is an in-process substitute for a Caddy edge. Simulated visitors use it to join a test room's queue and
+// to call the room's owner.
 type waitingEdge struct {
 	of    *testRoom
 	owner *client.Room
@@ -199,7 +201,8 @@ func (e *waitingEdge) run(ctx context.Context) {
 	}
 }
 
-// join returns the rank of a new visitor, or 0 if the edge has not synced with the owner yet.
+// join queues the visitor with ID tid and returns the visitor's rank, or 0 if the edge has not synced with the owner
+// yet.
 func (e *waitingEdge) join(tid room.Tid) (rank uint64) {
 	e.mu.Lock()
 	defer e.mu.Unlock()

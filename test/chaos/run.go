@@ -151,7 +151,8 @@ func runGroup(ctx context.Context, o Options, r *Report, group []Fault, least ti
 // errViolated is wrapped by violations after which a deployment cannot continue.
 var errViolated = errors.New("guarantee violated")
 
-// abort stops the crowd after errViolated, and checks the violation's effect on the tickets.
+// abort stops the simulated buyers after a violation that ends the run early (errViolated). It still checks their
+// tickets, so that the report shows whether a seat was sold twice.
 func (d *deployment) abort(ctx context.Context, r *Report) {
 	r.add(d) // first, because aborting the crowd fails its calls
 	d.stopCrowd()
@@ -173,7 +174,7 @@ func (d *deployment) reset() {
 	d.nodes.reset(now)
 }
 
-// measured holds the longest gaps at the edge and at the nodes.
+// measured holds the longest availability gaps seen by calls through the edge and by calls directly to the nodes.
 type measured struct{ edge, nodes gap }
 
 // freeze ends the measurement of availability gaps, unless it has already ended.

@@ -9,8 +9,8 @@ import (
 )
 
 // runRunbook recovers a halted ledger with the commands of docs/operate/high-availability.md, and returns the time at
-// which the event was reopened. It restores (adopts) only half of the lost tickets before reopening, so the seat
-// quarantine alone must protect the others.
+// which the event was reopened. It restores (adopts) only half of the lost tickets before reopening, to test that the
+// quarantine, which keeps the seats of lost sales off sale, prevents a resale of the other half.
 func (d *deployment) runRunbook(ctx context.Context, rivals *rivals) (reopened time.Time, err error) {
 	if err := d.commands(ctx, "restored --lost --why chaos --wait 90s", "recovery list"); err != nil {
 		return reopened, err

@@ -9,8 +9,9 @@ import (
 	"ticketrush/room"
 )
 
-// stayLog records the periods for which a room admitted its visitors, in Unix milliseconds of the owner's clock. It
-// contains only acknowledged admissions, so it is a lower bound on the slots in use.
+// stayLog records when each visitor of a room was admitted, to check that the room never exceeds its slots. Times are
+// Unix milliseconds of the owner's clock. It contains only acknowledged admissions, so it gives a lower bound on the
+// slots in use.
 type stayLog struct {
 	slots int
 	grace int64 // ms that a slot stays taken after its pass expires
@@ -94,8 +95,9 @@ func (s *stayLog) checkUnknown(tid room.Tid, at int64) error {
 	return nil
 }
 
-// current returns the latest edition, frontier and fencing token. Call it before a sync, and pass the edition and
-// frontier to checkSync, which verifies that the response is not older.
+// current returns the newest edition, frontier and owner's fencing token that any edge has received. Call it before an
+// edge syncs with the owner, and pass the edition and frontier to checkSync, which verifies that the response is not
+// older.
 func (s *stayLog) current() (edition uint16, frontier [2]uint64, fence uint64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

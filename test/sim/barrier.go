@@ -9,7 +9,9 @@ import (
 	"ticketrush/internal/witness"
 )
 
-// Intervals from stockd/node/barrier.go and marks.go. The barrier's timeouts are scaled down like the session TTL.
+// The timing of lost-commit detection, from stockd/node/barrier.go and marks.go: how often processes exchange their
+// last acknowledged commits (marks), and how long the check of new database connections (the barrier) waits for them.
+// The barrier's timeouts are scaled down like the session TTL.
 const (
 	marksEvery     = 250 * time.Millisecond
 	barrierWait    = witness.MaxWait * 3 / 10
@@ -34,8 +36,9 @@ func (p *process) startBarrier() {
 	})
 }
 
-// passBarrier makes one attempt to pass the barrier. It writes the session row, collects the witnesses' commit marks,
-// checks them against the ledger, and confirms the connections.
+// passBarrier makes one attempt at the check for lost commits that new database connections must pass (the barrier). It
+// writes the session row, collects the last acknowledged commits of other processes, checks that the ledger has them,
+// and marks the connections as usable. It calls failed if the attempt must be retried.
 func (p *process) passBarrier(failed func()) {
 	var first, last *checkResult
 	var barrier *witness.Barrier
@@ -94,8 +97,9 @@ func (p *process) passBarrier(failed func()) {
 	sequence(check(&first), collect, judgeSilence, check(&last), verify, confirm)
 }
 
-// collectMarks requests the commit marks of all witnesses in parallel. It runs the callback when all have responded or
-// the wait times out. Unless the once parameter is true, it retries failed requests for up to barrierWait.
+// collectMarks requests, in parallel, the last acknowledged commits (marks) of every gossip member and of the processes
+// in the sessions parameter. It runs the callback when all have responded or the wait times out. Unless the once
+// parameter is true, it retries failed requests for up to barrierWait.
 func (p *process) collectMarks(sessions []witness.Witness, once bool, then func()) *witness.Barrier {
 	members := p.members
 	var witnesses []witness.Witness
@@ -148,7 +152,8 @@ func (p *process) collectMarks(sessions []witness.Witness, once bool, then func(
 	return barrier
 }
 
-// marksMessage is a request or a response between two processes.
+// marksMessage is the request or response in which a process sends the last acknowledged commits that it knows of
+// (marks), so that the receiver can detect whether the ledger has lost any.
 type marksMessage struct {
 	from, server string
 	marks        []witness.Marks

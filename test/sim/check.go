@@ -66,16 +66,17 @@ type requestOutcome struct {
 	effects  int
 }
 
-// processHold identifies a hold within one process. It keys the record of retryable rejections: a duplicate request
-// queues behind the original, so it may be processed only when the original is rejected.
+// processHold is the key under which the checker records when a process last rejected a hold request with a retryable
+// error. The first-come-first-served check needs that time, because a duplicate request waits behind its original and
+// is processed only after such a rejection.
 type processHold struct {
 	p    *process
 	hold uuid.UUID
 }
 
-// grant records when a successful hold request entered the owner's queue. That is when the request arrived or, for a
-// duplicate queued behind its original, when the original was rejected. The checker cannot distinguish the two cases,
-// so it keeps both times as bounds.
+// grant records when a successful hold request entered the owner's queue, to check that holds are granted first come,
+// first served. A request enters on arrival, but a duplicate that waits behind its original enters when the original is
+// rejected. The checker cannot distinguish the two cases, so it keeps both times as bounds.
 type grant struct {
 	arrived, latest uint64 // bounds, as values of the process's request counter
 	seq             int64
@@ -215,8 +216,9 @@ func (c *checker) checkReply(p *process, id uint64, cmd *stock.Command, r owner.
 	}
 }
 
-// recordBusyHolds records the holds that got a retryable rejection, even if their caller has timed out. Duplicates
-// queued behind them are processed from this point.
+// recordBusyHolds records when the hold requests of a flushed batch got a retryable rejection, even if their caller has
+// timed out. A duplicate request that waited behind one of them is processed only now, which the
+// first-come-first-served check must allow for.
 func (c *checker) recordBusyHolds(p *process, batch *owner.Batch, results []owner.WorkResult) {
 	for i, r := range results {
 		for j, outcome := range r.Outcomes {

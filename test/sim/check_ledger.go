@@ -272,8 +272,8 @@ func (c *checker) checkQuota(key quotaKey, limit int32) {
 	}
 }
 
-// pinState records whether all of an order's seats are pinned to a payment attempt, and whether the order is waiting
-// for that attempt.
+// pinState is the ground truth against which the checker judges the ledger's decision on a payment: whether all of the
+// order's seats are pinned to the payment attempt, and whether the order is waiting for that attempt.
 type pinState struct{ known, pinned, waits bool }
 
 func (c *checker) pins(ref string) pinState {

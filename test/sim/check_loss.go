@@ -20,7 +20,8 @@ type commit struct {
 	no, generation int64
 }
 
-// knowledge holds the last known commit of each history: the original ledger's and its copy's.
+// knowledge is the set of commits that a process knows of, which the checker compares with a ledger to find lost ones.
+// It is stored as the last known commit of the original ledger and the last of the copy that replaces it.
 type knowledge [branches]commit
 
 func (k *knowledge) add(c commit) {
@@ -59,13 +60,16 @@ type processTruth struct {
 	registered bool                       // the promoted copy has its recent session but lacks one of its commits
 }
 
-// heldSale is a pinned or sold seat that a process has in memory, with the partition epoch that loaded or wrote it.
+// heldSale is a pinned or sold seat in a process's memory, which the process must report if the ledger loses it. It
+// includes the partition and ownership epoch under which the process loaded or wrote it.
 type heldSale struct {
 	movement
 	tenure owner.PartEpoch
 }
 
-// epochTruth is the checker's ground truth about one epoch of a process's database connections.
+// epochTruth records what a process could have learned about lost commits when it checked its new database connections,
+// so that the checker can decide whether sales had to halt. There is one per connection epoch, the time between two
+// resets of the connections.
 type epochTruth struct {
 	process     *process
 	ledger      *Ledger
@@ -163,8 +167,8 @@ func (c *lossChecker) barrierBegins(p *process) {
 	}
 }
 
-// confirmed runs when p passes its barrier. It checks that the ledger is halted if any witness knows of a lost commit
-// (H1).
+// confirmed runs when p completes its check for lost commits (the barrier). It checks that sales are halted if p, or a
+// process that p had to consult, knows of a commit that the ledger lacks (H1 in invariants.md).
 func (c *lossChecker) confirmed(p *process) {
 	e := c.epochs[p.conn]
 	l := e.ledger
@@ -189,8 +193,9 @@ func (c *lossChecker) confirmed(p *process) {
 	}
 }
 
-// flushAcknowledged records a flush whose result p passes to its core. It also checks H1: once p has been a witness for
-// sales on one Postgres server, it must not grant a seat on another.
+// flushAcknowledged records a flush whose result p passes to its owner.Core. It also checks H1 in invariants.md: once
+// another process has consulted p about lost commits and started to sell on one Postgres server, p must not grant a
+// seat on another.
 func (c *lossChecker) flushAcknowledged(p *process, conn *conn, b *owner.Batch, results FlushResult) {
 	e, l := c.epochs[conn], conn.server.ledger
 	granted := false
@@ -245,8 +250,9 @@ func (c *lossChecker) loaded(p *process, tenures []owner.PartEpoch, segments []o
 	}
 }
 
-// tenureEnded removes a partition from the checker's copy of the process's memory. The process must still report the
-// partition's sales as evidence of a loss, unless its ownership was ended by a running server that has those sales.
+// tenureEnded removes a partition that p no longer owns from the checker's copy of p's memory. The checker still
+// expects p to report the partition's sales if they are lost. The exception is a sale that p's database server has,
+// provided that this server is running and itself shows that p's ownership has ended.
 func (c *lossChecker) tenureEnded(p *process, tenure owner.PartEpoch) {
 	for key, sale := range p.truth.memory {
 		if sale.tenure != tenure {

@@ -200,7 +200,8 @@ func (c *checker) checkPaymentsMatchSeats() {
 	}
 }
 
-// paymentBounded checks the deadline of an order that has just begun an attempt or become stuck.
+// paymentBounded checks that a payment cannot block seats indefinitely (M5). When an order begins a payment attempt or
+// becomes stuck, its payment deadline must be at most PayGrace after its hold's maximum deadline.
 func (c *checker) paymentBounded(o *Order, event string) {
 	if event != steps.EventPayStart && o.State != steps.Stuck {
 		return

@@ -7,8 +7,9 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// soldOutMasks returns the allocation masks for which a seated segment or an area is sold out in the ledger. The result
-// is a bit set: bit m is set if the allocations in mask m have nothing left to sell.
+// soldOutMasks returns the combinations of allocations (named shares of the inventory) in which a seated segment or an
+// area is sold out in the ledger. A combination is a bit mask m, and bit m of the result is set if none of its
+// allocations has anything left to sell. For an area, pass its first segment.
 func (c *checker) soldOutMasks(primary segmentKey) (masks uint64) {
 	var unsold [allocations]int32
 	for _, s := range c.w.ledger.areaOf(primary.event, primary.no) {

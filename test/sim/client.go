@@ -77,8 +77,9 @@ func (c *client) requestHold() {
 	})
 }
 
-// documents returns the identity document quotas for a range of the client's tickets, given by its first index and its
-// length. Only even-numbered clients use documents. Clients share documents, and one document may cover two tickets.
+// documents returns one purchase limit entry, keyed by identity document, for each of the given number of tickets. The
+// from parameter is the index of the first of them within the hold. Only even-numbered clients use documents. Clients
+// share documents, and one document may cover two tickets.
 func (c *client) documents(from, tickets int) (documents []stock.Quota) {
 	if c.no%2 > 0 {
 		return nil

@@ -128,8 +128,8 @@ func (p *process) claim(e owner.ClaimParts) {
 	})
 }
 
-// keepEarly saves the rows that the LoadBeforeBump mutant read during its claim. These stale rows replace the result of
-// the next load.
+// keepEarly implements the deliberate bug LoadBeforeBump, which reads a partition's rows before the new ownership epoch
+// has fenced the previous owner. It saves those stale rows, and they replace the result of the next load.
 func (p *process) keepEarly(loaded []owner.StoredSegment) {
 	if p.w.check.early == nil {
 		p.w.check.early = map[*process]map[segmentKey]owner.StoredSegment{}

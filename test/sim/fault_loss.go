@@ -192,9 +192,9 @@ func (w *World) endAfterLoss() {
 	}
 }
 
-// holdFreeSeats requests every free, quarantined seat of a segment, and one free seat that is not quarantined. The
-// latter stays in the pending map, and is requested again until the ledger shows it as taken. For an area,
-// holdFreeSeats requests one unit.
+// holdFreeSeats tests a segment after the recovery from lost commits. It requests each free seat that is quarantined
+// because its sale was lost, which must fail, and one other free seat, which must succeed. The latter stays in the
+// pending map, and is requested again until the ledger shows it as taken. For an area, it requests one unit.
 func (c *client) holdFreeSeats(s *segmentRow, pending map[seatKey]bool) {
 	w := c.w
 	hold := func(ask stock.Ask, then func(response, time.Duration)) {

@@ -10,7 +10,8 @@ import (
 
 const evidenceRetry = 150 * time.Millisecond
 
-// ledgerView is the state of the ledger that a process's memory was loaded from, as in stockd/node/halt.go.
+// ledgerView identifies the ledger that a process loaded its memory from, so that the process notices a halt, a
+// recovery or a change of server and reloads. It models stockd/node/halt.go.
 type ledgerView struct {
 	generation int64
 	halted     bool
@@ -59,8 +60,9 @@ func (e *evidence) add(sales []stock.Sale) {
 	e.version++
 }
 
-// protectEvidence saves, as evidence of a possible loss, the sales that the input will remove from the core's memory.
-// It does nothing if the ledger is known to have those sales.
+// protectEvidence runs before the process's owner.Core handles an input that may make it drop partitions. It saves
+// their in-memory sales, which may be the only record if the ledger has lost commits. It does nothing if the ledger is
+// known to have those sales.
 func (p *process) protectEvidence(in owner.Input) {
 	if p.w.mutant == EvidenceUnprotected {
 		return

@@ -192,8 +192,8 @@ func NewLedger(clock func() int64) *Ledger {
 	}
 }
 
-// AddSegment puts a segment on sale. The places parameter is the number of seats or, for an area, the number of units
-// in this shard. The home parameter is the area's primary segment.
+// AddSegment puts a segment on sale. The places parameter is its number of seats or area units. For an area that is
+// split into several segments, the home parameter is the first of them.
 func (l *Ledger) AddSegment(ref owner.SegmentRef, home stock.SegmentNo, area bool, places int32) {
 	s := &segmentRow{ref: ref, home: home, area: area, opened: places, capacity: places, seats: map[int32]*seatRow{},
 		live: map[uuid.UUID]*holdRow{}, places: map[stock.Allocation]int32{}}

@@ -161,8 +161,8 @@ func (f *flush) checkLiveHolds() error {
 	return nil
 }
 
-// withOrder decides an operation on a hold that has an order. Ending the hold also ends an order that is pending
-// payment.
+// withOrder checks operation i of the flush against the order that was opened on its hold h, and rejects it if the
+// order forbids it. Releasing or expiring the hold also cancels or expires an order that is pending payment.
 func (f *flush) withOrder(i int, h *holdRow) error {
 	op, o := &f.ops[i], f.orders[h.Order]
 	switch {
@@ -370,8 +370,8 @@ func (l *Ledger) insertOrder(n *stock.NewOrder, h *holdRow, now int64) {
 	h.Order = n.ID
 }
 
-// appendChain appends a hash chain row for each applied owner.Work. It also deletes the idempotency keys of operations
-// with a retryable outcome.
+// appendChain records each partition's applied part of the batch, with its outcomes, in that partition's tamper-evident
+// hash chain. It also deletes the idempotency keys of operations with a retryable outcome, so that a retry is executed.
 func (f *flush) appendChain() error {
 	for i := range f.ops {
 		op := &f.ops[i]

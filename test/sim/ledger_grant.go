@@ -31,7 +31,7 @@ func (l *Ledger) GrantsUntaken() []stock.Untaken {
 	return left
 }
 
-// areaOf returns all shards of the area with the given primary segment.
+// areaOf returns all segments that an area is split into. The home parameter is the first of them.
 func (l *Ledger) areaOf(event stock.EventID, home stock.SegmentNo) []*segmentRow {
 	return slices.DeleteFunc(l.sortedSegments(), func(s *segmentRow) bool {
 		return s.ref.Event != event ||

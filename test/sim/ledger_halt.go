@@ -13,7 +13,8 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// The amounts by which a partition's epoch jumps: on a claim during a halt, and on recovery.
+// The amounts by which a partition's epoch (its fencing token) jumps on a claim during a halt, and on recovery. The
+// jumps skip the epochs that lost commits may have issued.
 const (
 	haltJump     = 1024
 	recoveryJump = 1 << 20
@@ -24,7 +25,8 @@ var errHalted = errors.New("sales are halted")
 // ledgerID identifies the simulated ledger and all its copies.
 var ledgerID = makeID(10, 1)
 
-// identity is the row of ledger.identity.
+// identity models the single row of the table ledger.identity, which stores the state of lost-commit detection: whether
+// sales are halted, a generation that each recovery raises, and the Postgres server last seen.
 type identity struct {
 	generation    int64
 	halted        bool
@@ -76,8 +78,9 @@ func (l *Ledger) read(marks []witness.Marks) snapshot {
 	return s
 }
 
-// recordServer records that a new Postgres server process serves the ledger. The server's witnesses are the sessions
-// whose expiry is within the given window of the latest expiry.
+// recordServer records that a new Postgres server process serves the ledger. It also selects the witnesses, the
+// processes to consult about commits that the new server may lack: those whose session expires within the given window
+// of the latest expiry.
 func (l *Ledger) recordServer(s *server, window time.Duration) {
 	if l.server == s.name {
 		return
@@ -100,7 +103,8 @@ func (l *Ledger) newestExpiry() (newest int64) {
 	return newest
 }
 
-// witnesses returns the owners of the sessions that recordServer selected, or none once the server is verified.
+// witnesses returns the processes to consult about lost commits after a change of Postgres server: those that had a
+// recent session at the time. It returns none once the server has passed that check.
 func (l *Ledger) witnesses() (all []witness.Witness) {
 	for _, id := range slices.Sorted(maps.Keys(l.sessions)) {
 		if s := l.sessions[id]; l.witnessesFrom != 0 && !s.dead && s.expires >= l.witnessesFrom {
@@ -116,7 +120,8 @@ func (l *Ledger) verifyServer(s *server) {
 	}
 }
 
-// halt halts sales. It returns false if sales are already halted or the given generation is stale.
+// halt halts sales. It returns false if sales are already halted, or if the generation parameter is stale because a
+// recovery has run since the caller read it.
 func (l *Ledger) halt(generation int64) bool {
 	if l.halted || l.generation != generation {
 		return false
@@ -202,7 +207,8 @@ func (l *Ledger) allReported() bool {
 	return true
 }
 
-// recoverLoss simulates `stockd restored --lost`.
+// recoverLoss simulates `stockd restored --lost`, the operator's recovery from lost commits. It keeps the seats of lost
+// sales off sale (quarantine), ends all sessions and partition ownership, and lifts the halt.
 func (l *Ledger) recoverLoss() {
 	l.quarantine = slices.DeleteFunc(slices.Clone(l.evidence), func(e evidenceKey) bool { return !l.needsQuarantine(e) })
 	for _, s := range l.sessions {

@@ -97,7 +97,8 @@ func (l *Ledger) latePayment(id uuid.UUID, attempt int32) *steps.LatePayment {
 	return nil
 }
 
-// LateOpen returns the orders whose late payment needs processing. Offers are omitted until they expire.
+// LateOpen returns the orders whose late payment (one that succeeded after the order ended) needs processing. It omits
+// an order while the buyer has an unexpired offer of other seats.
 func (l *Ledger) LateOpen(now int64) []uuid.UUID {
 	var ids []uuid.UUID
 	for _, r := range l.lates {

@@ -121,9 +121,9 @@ func (l *Ledger) releaseUnsoldQuota(h *holdRow) {
 
 func isDocument(q stock.Quota) bool { return q.Dimension == stock.DimensionDocument }
 
-// assignDocuments records in the hold's row which seat each identity document of a sub-hold covers. Each document takes
-// the first unassigned quota entry with its key. If a document has no such entry, assignDocuments changes nothing and
-// returns false.
+// assignDocuments records, for the purchase limit per identity document, which seat of multi-segment hold h each given
+// document covers. Each document fills the first entry of h.Quotas that has its key and no seat. If a document has no
+// such entry, assignDocuments changes nothing and returns false.
 func (l *Ledger) assignDocuments(h *holdRow, documents []stock.Quota) bool {
 	quotas := slices.Clone(h.Quotas) // loaded copies of the row share the old slice
 	for _, d := range documents {

@@ -9,7 +9,8 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// moveRow is an allocation move, with the quantity moved in each completed step.
+// moveRow tracks a transfer of inventory between allocations (named shares of an event's stock). The transfer runs one
+// segment at a time, and the row records the quantity moved in each finished segment.
 type moveRow struct {
 	owner.Move
 	done  bool

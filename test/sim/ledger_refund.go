@@ -22,7 +22,8 @@ type eventRow struct {
 	returned  bool      // the mass refund has finished
 }
 
-// Refund is a refund of order lines. If the Lines field is false, it instead refunds a payment that paid for no order.
+// Refund is a refund of a payment. If the Lines field is true, it refunds tickets of an order. Otherwise it returns a
+// captured payment that bought no tickets.
 type Refund struct {
 	ID, Payment, Order uuid.UUID
 	Fingerprint        uuid.UUID // of the request

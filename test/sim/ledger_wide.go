@@ -25,7 +25,8 @@ func (h *holdRow) segments() []segmentKey {
 	return keys
 }
 
-// Results of the Wide methods, in addition to the stock.Outcome values.
+// Results of the ledger's methods for multi-segment ("wide") holds, in addition to the stock.Outcome values: success,
+// and rejection because the hold lacks seats or its attempt is no longer current.
 const (
 	wideDone    int32 = 0
 	wideLacking int32 = 62

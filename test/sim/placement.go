@@ -139,7 +139,7 @@ func (b placementBackend) Counts(ev placement.Event, allocations uint64) (map[st
 	return counts, stale
 }
 
-// SeatStates is needed only for the waitlist.
+// SeatStates always returns errUnavailable. Only the waitlist calls it, and this simulation has no waitlist.
 func (placementBackend) SeatStates(context.Context, stock.EventID, stock.SegmentNo, uint64) ([]stock.State, error) {
 	return nil, errUnavailable
 }

@@ -28,8 +28,8 @@ const settleTimeout = 14 * time.Second
 // ownedWithin is the time allowed after the faults for every partition to get an owner (L1).
 const ownedWithin = sessionTTL + 500*time.Millisecond
 
-// startedWithin is the time allowed after a process starts for every partition to get an owner. A delay arises because
-// the first peers to notice the new process stop claiming the partitions that now belong to it.
+// startedWithin is the time allowed after a process starts for every partition to get an owner. Partitions can be
+// unowned meanwhile, because the other processes stop claiming the new process's share as soon as gossip reports it.
 const startedWithin = 500 * time.Millisecond
 
 // Run simulates one seed. Tracing makes the run slower but does not change it.
@@ -103,9 +103,9 @@ func (w *World) simulate() {
 	}
 }
 
-// confirmedWithin is the time allowed for a process to confirm its database connections, measured from the end of the
-// faults or from the process's start. It covers one call timeout and two barriers that each wait for a dead witness.
-// The first of those barriers runs in a stale connection epoch.
+// confirmedWithin is the time allowed for a process to pass the check for lost commits on its database connections,
+// measured from the end of the faults or from the process's start. It covers one call timeout and two such checks that
+// each wait for a dead process's response: one on stale connections, and one on the new ones.
 const confirmedWithin = callTimeout + 2*barrierWait + startedWithin
 
 // awaitBarriers runs until each process has confirmed its connections to the primary (L1).

@@ -62,7 +62,7 @@ func renewSession(l *Ledger, last witness.Session) (witness.Session, bool) {
 	return l.SessionRenew(last, sessionTTL.Microseconds())
 }
 
-// checkResult is the result of checkMarks.
+// checkResult is the result of a check for lost commits (checkMarks): the ledger's state and the session row written.
 type checkResult struct {
 	conn    *conn
 	ledger  snapshot

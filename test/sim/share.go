@@ -89,7 +89,8 @@ func (p *process) completeTransfers() {
 	})
 }
 
-// areas is the cluster interface that owner.Area and owner.Move call. Each call runs in the task of its context.
+// areas gives the product's workflows for sharded areas (owner.Area) and inventory moves (owner.Move) access to the
+// simulated cluster. Each call runs in the coroutine (task) stored in its context.
 type areas struct{ *process }
 
 func (p *process) area(refs []owner.SegmentRef) owner.Area {

@@ -87,8 +87,8 @@ func (p *process) readOwners() {
 	})
 }
 
-// pokeStalePins randomly sells or unpins old pins without checking their orders. The ledger must reject the commands
-// that are not allowed.
+// pokeStalePins simulates a careless sweeper: it randomly sells or unpins seats that have been pinned for a while,
+// without checking their orders. This tests that the ledger rejects the commands that an order's state forbids.
 func (p *process) pokeStalePins() {
 	if p.w.healed || !p.w.plan.impatient {
 		return

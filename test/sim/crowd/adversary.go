@@ -12,7 +12,7 @@ import (
 // Adversary is a strategy that bots use to compete with the fans in a sale.
 type Adversary string
 
-// The adversaries.
+// The bot strategies that a simulated sale can be run against.
 const (
 	NoAdversary Adversary = ""
 	Ghosts      Adversary = "ghosts"    // take many places per fan and never return
@@ -21,7 +21,8 @@ const (
 	Campers     Adversary = "campers"   // take all slots first and never leave
 )
 
-// baseline configures the control run for Ghosts and Revenants: the same fans, without bots.
+// baseline is the pseudo-adversary of a control run, which has the same legitimate visitors but no bots. Runs against
+// the Ghosts and Revenants adversaries are compared with it.
 const baseline Adversary = "nobody"
 
 // Adversaries lists all adversaries.
@@ -67,7 +68,8 @@ func (w *World) assignRole(p *person) {
 	}
 }
 
-// addGhosts adds the adversary's no-show places at random edges after a fan has joined.
+// addGhosts makes bots join the queue at random edges, taking places for which they never claim a pass. It is called
+// each time a legitimate visitor joins.
 func (w *World) addGhosts() {
 	since := w.now - w.opening()
 	comes := w.cfg.Against == Ghosts || w.cfg.Against == Revenants && since <= ghostsUntil
@@ -163,7 +165,8 @@ func (w *World) arrivals() (list []moment) {
 	return append(list, noLimit)
 }
 
-// countAfterWarmUp counts the sorted times that lie in the interval [list[0]+warmUp, list[0]+span).
+// countAfterWarmUp counts the admission times in a sorted list that lie within span of the first one, excluding the
+// warm-up period: those in [list[0]+warmUp, list[0]+span).
 func countAfterWarmUp(list []moment, span moment) int {
 	first, _ := slices.BinarySearch(list, list[0]+warmUp)
 	last, _ := slices.BinarySearch(list, list[0]+span)

@@ -182,7 +182,8 @@ func (c *checks) checkFrontier(a *room.Answer) {
 // peoplePerTicket is the number of visitors that a room admits per remaining ticket (see room.Supply).
 const peoplePerTicket = 3
 
-// ticked counts the admissions of a tick.
+// ticked adds the passes granted in one tick of the room's owner to the per-second statistics. It also records whether
+// the tick was steady, that is, limited only by the admission rate.
 func (c *checks) ticked(o *owner, decided []room.Decision) {
 	since := c.w.now - c.w.opening()
 	if since < 0 {

@@ -328,7 +328,8 @@ func (o *owner) updateDocument() {
 	o.body, o.tag, o.publishedAt = body, tag, now
 }
 
-// draw seals the list of lobby visitors and runs the lottery, each when it is due.
+// draw runs the lobby's lottery in two steps, each when it is due: it freezes the list of entrants and records its hash
+// (the seal), and later draws their order.
 func (o *owner) draw() {
 	r, now, run := o.room, o.w.now.time(), o.runs
 	if r.BeginSeal(now) {

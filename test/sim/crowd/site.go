@@ -7,7 +7,8 @@ import (
 	"ticketrush/room"
 )
 
-// The timeline of a site, in milliseconds. The second quiet phase begins when the queue has drained.
+// The timeline of the simulated website's traffic, in milliseconds: a quiet phase, a surge, and a second quiet phase
+// that begins when the queue has drained.
 const (
 	trafficStart = 2000 // every edge has synced by then
 	surgeStart   = 90_000

@@ -92,7 +92,8 @@ func (c *siteChecks) admittedDirectly(e room.Entry, s room.Session) {
 	}
 }
 
-// claiming records a claim with a lapsed rank.
+// claiming notes when a visitor who once bypassed the queue claims a new pass after that admission's rank has lapsed
+// (one pass lifetime after the pass expired). The granted method later checks that the visitor overtook no one.
 func (c *siteChecks) claiming(claim room.Claim) {
 	v := c.visitor(claim.Tid)
 	if v.lapsedFrom == 0 && c.directRanks[v.session.Rank] && c.now() >= v.session.Expires+sitePass.Milliseconds() {
@@ -185,7 +186,8 @@ func (c *siteChecks) acceptedAnywhere(p *passCookie) bool {
 	return slices.ContainsFunc(c.s.w.edges, func(e *edge) bool { return e.up && e.keeper.accepts(p) == nil })
 }
 
-// releasing records a call of Release, and returns the time of the session's first such call.
+// releasing records that the visitor with ID tid is giving up their slot. It returns the time from which the release
+// counts: now, unless the owner has already stored an earlier release of the session.
 func (c *siteChecks) releasing(tid room.Tid) moment {
 	v := c.visitor(tid)
 	if !v.session.Left { // no earlier call has been stored

@@ -7,7 +7,7 @@ import (
 	"ticketrush/room"
 )
 
-// Timings of caddymodule/line, in milliseconds.
+// Timings of an edge's client for the room's owner, in milliseconds. They are copied from caddymodule/line.
 const (
 	syncGather  = 100  // shortest pause between two syncs
 	syncFailed  = 1500 // the edge counts as disconnected once its last sync is this old
@@ -30,7 +30,8 @@ type keeper struct {
 	waiters     []syncWaiter
 }
 
-// syncWaiter is a callback that waits for the response to a sync whose sequence number exceeds the after field.
+// syncWaiter is a request that waits for the edge's next exchange of state with the owner (a sync). Its callback runs
+// once the owner responds to a sync whose sequence number exceeds the after field.
 type syncWaiter struct {
 	after int
 	then  func()
@@ -63,7 +64,8 @@ func (k *keeper) syncIfNudged() {
 	}
 }
 
-// synced resumes the requests that waited for this sync.
+// synced is called when the owner has responded to the edge's periodic report (a sync). It resumes the requests that
+// were waiting for that response.
 func (k *keeper) synced() {
 	w := k.edge.w
 	k.lastSync, k.lastSyncAt = k.edge.syncs, w.now

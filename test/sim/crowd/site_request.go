@@ -7,7 +7,8 @@ import (
 	"ticketrush/room"
 )
 
-// Timings of caddymodule.
+// How long an edge waits for the owner to refresh a session and to decide a claim. The values are copied from
+// caddymodule.
 const (
 	refreshWait   = 250 // ms
 	siteClaimWait = 1500 * time.Millisecond
@@ -62,7 +63,8 @@ func (r *request) guard() {
 	})
 }
 
-// enter handles the target of the cookie redirect.
+// enter handles the URL to which the edge redirects a new client to test whether it keeps cookies. It retries the
+// admission that bypasses the queue, and redirects back to the page.
 func (r *request) enter() { r.admitDirectly(func(room.Outcome) { r.respond(statusToPage) }) }
 
 // refresh validates the request's pass, and confirms, renews or replaces it.

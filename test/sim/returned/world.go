@@ -23,7 +23,7 @@ type Config struct {
 // Mutant names a deliberate bug in the use of the waitlist, which a check must detect.
 type Mutant string
 
-// The mutants.
+// The deliberate bugs that a run can enable, to test that the waitlist's fairness checks detect them.
 const (
 	NoMutant    Mutant = ""
 	NoOrder     Mutant = "no-order"     // every buyer may try a hold at any time
@@ -77,7 +77,8 @@ func (t *tasks) Pop() any {
 	return last
 }
 
-// segment is a segment's engine together with its owner's timing state.
+// segment simulates the owner of one segment: its in-memory stock, and the times that keep its commits and its
+// availability reports to the waitlist in order.
 type segment struct {
 	engine     *stock.Segment
 	no         stock.SegmentNo
