@@ -129,11 +129,11 @@ func (r *reportFuzzer) check(t *testing.T) {
 	c := r.allLines()
 	for g := range groups {
 		total := c.total(g)
-		if total < r.total[g] || r.shown[g] > r.Room.published[g] {
+		if total < r.total[g] || r.shown[g] > r.published[g] {
 			t.Fatalf("group %d: total went from %d to %d, frontier from %d to %d; neither may decrease", g, r.total[g], total,
-				r.shown[g], r.Room.published[g])
+				r.shown[g], r.published[g])
 		}
-		r.total[g], r.shown[g] = total, r.Room.published[g]
+		r.total[g], r.shown[g] = total, r.published[g]
 		if r.waiting(g) > total || c.rankOf(g, total) < c.rankOf(g, total/2) {
 			t.Fatal("the queue's counts and ranks are inconsistent")
 		}

@@ -118,9 +118,9 @@ func TestOneMistakeGivesOneError(t *testing.T) {
 	t.Parallel()
 	const header, good = "section,row,seat,x,y\n", "N,1,2,2,1\nN,1,3,3,1\n"
 	for file, want := range map[string]string{
-		header + "N,1,1,#DIV/0!,1\n" + good: `line 2: column x: "#DIV/0!" is an error`,
-		header + "#REF!,1,1,1,1\n" + good:   `line 2: column section: "#REF!" is an error`,
-		header + "N,1,#N/A,1,1\n" + good:    `line 2: column seat: "#N/A" is an error`,
+		header + "N,1,1,#DIV/0!,1\n" + good: `line 2: column x: "#DIV/0!" is a spreadsheet error value`,
+		header + "#REF!,1,1,1,1\n" + good:   `line 2: column section: "#REF!" is a spreadsheet error value`,
+		header + "N,1,#N/A,1,1\n" + good:    `line 2: column seat: "#N/A" is a spreadsheet error value`,
 		header + "N,NaN,1,1,1\n" + good:     `line 2: column row: "NaN" is a placeholder`,
 		header + ",1,1,1,1\n" + good:        "is filled in, and line 2 is not",
 		"No,Row,Seats,Flags\n1,A,20,\n":     `column Seats: "20" is a seat count for a row`,

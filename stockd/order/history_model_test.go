@@ -333,7 +333,7 @@ func (h *history) checkModel(seen map[string]int) {
 		if kept := h.netCharged(c); h.countValid(c.Order) != live || sold != live || sales != live ||
 			kept != c.price()*int64(live+c.chargedBack) {
 			h.rt.Fatalf("the providers have charged %d for an order that is %s, with %d tickets, %d sold seats and %d sales; "+
-				"it has %d ", kept, state, h.countValid(c.Order), sold, sales, live, h)
+				"it has %d lines:%s", kept, state, h.countValid(c.Order), sold, sales, live, h)
 		}
 		// Only active lines count as revenue. A chargeback is a loss to the extent that it exceeds the lines that it ended.
 		earned, reversed := int64(live), c.price()*int64(c.chargedBack)

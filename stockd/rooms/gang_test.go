@@ -16,11 +16,7 @@ import (
 	"ticketrush/test/freeport"
 )
 
-const (
-	internalKey = nodetest.InternalKey
-	// waitTimeout is the timeout of all waits. It detects hangs and does not measure speed.
-	waitTimeout = testkit.Timeout
-)
+const internalKey = nodetest.InternalKey
 
 // gang is an in-process test cluster whose nodes run rooms.
 type gang struct {
