@@ -113,8 +113,8 @@ func (a *App) Provision(ctx caddy.Context) error {
 	return nil
 }
 
-// acquireRoom returns the named room, creating it if necessary. If given is true, the calling site has configured set
-// and event explicitly. All sites that do so for one room must use equal values.
+// acquireRoom returns the named room, creating it if necessary. The given parameter reports whether the site block
+// configures the room's settings and event explicitly. All site blocks that do so for one room must use equal values.
 func (a *App) acquireRoom(name string, set room.Settings, event string, given bool) (*sharedRoom, error) {
 	shared := a.rooms[name]
 	if shared == nil {

@@ -111,8 +111,8 @@ func (p Probe) Halt(ctx context.Context, s *Snapshot, reason string) error {
 }
 
 // RecordServer records that Postgres has restarted or failed over. It also selects the witnesses: the node sessions
-// whose processes may know of lost commits. A session qualifies if its expiry is within window of the newest session's.
-// Call it before writing a session row on the new server.
+// whose processes may have seen commits that the new server lacks. These are the sessions that expire at most the
+// given window before the newest session. Call it before writing a session row on the new server.
 func (p Probe) RecordServer(ctx context.Context, server, timeline string, window time.Duration) error {
 	return p.queries.ServerRecord(ctx, server, window.Milliseconds(), timeline)
 }

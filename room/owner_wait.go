@@ -98,8 +98,8 @@ func (t *turnout) share() float64 {
 	return min(1, max(showMin, (t.came+turnoutPrior)/(t.called+turnoutPrior)))
 }
 
-// updateTurnout updates the long-run show rate. It adds each past second whose called visitors have had time to claim,
-// and reduces the weight of older observations.
+// updateTurnout updates the decaying average of the share of called visitors who claim a pass. It counts each second's
+// calls once those visitors have had time to respond.
 func (l *pacer) updateTurnout(at int64, rate float64) {
 	t := &l.turnout
 	for i := range l.seconds {

@@ -118,7 +118,8 @@ func (w *walk) checkGroup(ctx context.Context, parts []db.ReconcilePartsRow) err
 	return w.compare(ctx, first, last)
 }
 
-// checkPage checks a page of batches and all movements up to the last of them.
+// checkPage checks a page of journal batches: their hash chain, their epochs and their movements. It also reports
+// earlier movements that belong to no batch.
 func (w *walk) checkPage(c *chain, epochs epochHistory, batches []db.BatchPageRow) {
 	rows := w.rows
 	for i := range batches {

@@ -40,7 +40,7 @@ const (
 )
 
 // WideRow is the ledger's state of a hold that spans several segments. Each segment uses it to decide whether to keep
-// or free its part of the hold. Try numbers the attempts to reserve all parts.
+// or free its part of the hold. The Try field is the number of the attempt to reserve all parts.
 type WideRow struct {
 	Hold  uuid.UUID
 	State HoldState
