@@ -366,7 +366,7 @@ func TestRequeueRejectsPendingClaim(t *testing.T) {
 	if err != nil || !waits {
 		t.Fatalf("claim with no blocked visitors: error %v, want it pending", err)
 	}
-	f.Room.noteBlocked(f.now.UnixMilli())
+	f.noteBlocked(f.now.UnixMilli())
 	requeuedRank(t, f.claim(tid(0), rank))
 	f.run(10 * time.Second)
 	if s, inside := f.sessions[tid(0)]; inside {
