@@ -64,9 +64,7 @@ func (p *process) sweep() {
 			}
 		})
 		p.readOwners()
-		if p.w.plan.wide {
-			p.dropAbandonedHolds()
-		}
+		p.dropAbandonedHolds()
 		p.pokeStalePins()
 	})
 }
