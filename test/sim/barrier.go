@@ -111,8 +111,11 @@ func (p *process) collectMarks(sessions []witness.Witness, once bool, then func(
 	if once {
 		wait = witnessTimeout
 	}
-	if len(waiting) == 0 || p.w.mutant == NoBarrier {
-		barrier, waiting, wait = witness.NewBarrier(witness.Witness{}, nil), nil, 0
+	if p.w.mutant == NoBarrier {
+		barrier, waiting = witness.NewBarrier(witness.Witness{}, nil), nil
+	}
+	if len(waiting) == 0 {
+		wait = 0
 	}
 	left, ended := len(waiting), false
 	end := func() {
