@@ -75,14 +75,14 @@ func (e *evidence) discard() {
 // goroutine.
 func (n *Node) captureEvidence(core *owner.Core) { n.evidence.add(n.Catalog(), core.Sales()) }
 
-// protectEvidence copies the sales that an input is about to discard from memory, unless the ledger is known to have
-// them. This is needed because a node that was paused can learn of a new owner before it notices the failover. The next
-// barrier (the check for lost commits after a reconnect) frees the copy.
+// protectEvidence copies the sales that an input is about to discard from memory. This is needed because a node can
+// lose its session or learn of a new owner before it notices a failover. The next barrier (the check for lost commits
+// after a reconnect) frees the copy.
 func (n *Node) protectEvidence(in owner.Input) {
 	var dropped []owner.PartEpoch
 	switch in := in.(type) {
 	case owner.Renewed:
-		if !in.Alive && !n.store.server.Connections().State().Confirmed {
+		if !in.Alive {
 			n.captureEvidence(n.core)
 		}
 	case owner.Overtaken:

@@ -317,20 +317,29 @@ func TestEvidenceAfterRecoveryHaltsSalesAgain(t *testing.T) {
 
 func TestEvidenceSurvivesATakeoverBeforeTheFailoverIsNoticed(t *testing.T) {
 	t.Parallel()
-	p := newReplicaPair(t)
-	g := newStableGang(t, p.dsn(), 1)
-	e := g.putOnSale("overtaken", 1, 2, 10)
-	p.lag()
-	lost, n, part := g.sellTwo(e, 1), g.nodes[0], stock.PartitionOf(e.Number, 1)
-	// The session of another node keeps the partition from being claimed and loaded again.
-	noError(t, p.primary.Exec(t.Context(), "postgres", fmt.Sprintf(`WITH other AS (
-		INSERT INTO ledger.sess(node, api_addr, internal_addr, allots, expires_at)
-		VALUES ('other', '', '', true, 'infinity') RETURNING id)
-		UPDATE ledger.part SET session = (SELECT id FROM other), epoch = epoch + 1 WHERE part = %d`, part)))
-	n.Fenced(part, n.local[part].Load())
-	testkit.Until(t, "the loss of the partition", func() bool { return !n.Local(part) })
-	noError(t, p.primary.Crash(), p.standby.Promote(t.Context()))
-	wantEvidence(t, p.standby, 1, lost)
+	for name, sessionEnds := range map[string]bool{"fenced": false, "session ended": true} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			p := newReplicaPair(t)
+			g := newStableGang(t, p.dsn(), 1)
+			e := g.putOnSale("overtaken", 1, 2, 10)
+			p.lag()
+			lost, n, part := g.sellTwo(e, 1), g.nodes[0], stock.PartitionOf(e.Number, 1)
+			// The session of another node keeps the partition from being claimed and loaded again.
+			noError(t, p.primary.Exec(t.Context(), "postgres", fmt.Sprintf(`WITH
+				ended AS (UPDATE ledger.sess SET dead = true WHERE %t),
+				other AS (INSERT INTO ledger.sess(node, api_addr, internal_addr, allots, expires_at)
+					VALUES ('other', '', '', true, 'infinity') RETURNING id)
+				UPDATE ledger.part SET session = (SELECT id FROM other), epoch = epoch + 1 WHERE part = %d`,
+				sessionEnds, part)))
+			if !sessionEnds {
+				n.Fenced(part, n.local[part].Load())
+			}
+			testkit.Until(t, "the loss of the partition", func() bool { return !n.Local(part) })
+			noError(t, p.primary.Crash(), p.standby.Promote(t.Context()))
+			wantEvidence(t, p.standby, 1, lost)
+		})
+	}
 }
 
 func TestHaltGauge(t *testing.T) {

@@ -61,8 +61,7 @@ func (e *evidence) add(sales []stock.Sale) {
 }
 
 // protectEvidence runs before the process's owner.Core handles an input that may make it drop partitions. It saves
-// their in-memory sales, which may be the only record if the ledger has lost commits. It does nothing if the ledger is
-// known to have those sales.
+// their in-memory sales, which may be the only record if the ledger has lost commits.
 func (p *process) protectEvidence(in owner.Input) {
 	if p.w.mutant == EvidenceUnprotected {
 		return
@@ -70,7 +69,7 @@ func (p *process) protectEvidence(in owner.Input) {
 	var dropped []owner.PartEpoch
 	switch in := in.(type) {
 	case owner.Renewed:
-		if !in.Alive && !p.conn.confirmed {
+		if !in.Alive {
 			p.evidence.add(p.core.Sales())
 		}
 	case owner.Overtaken:
