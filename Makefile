@@ -2,6 +2,8 @@
 SHELL := /bin/bash
 GO ?= go
 export GOWORK := off
+# Property tests draw the same cases in every run. RAPID_SEED=0 selects a random seed.
+export RAPID_SEED ?= 1
 
 SQLC := CGO_ENABLED=0 $(GO) tool -modfile=scripts/tools/go.mod sqlc
 

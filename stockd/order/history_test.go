@@ -3,7 +3,6 @@ package order_test
 import (
 	"errors"
 	"fmt"
-	"slices"
 	"testing"
 	"time"
 
@@ -291,14 +290,7 @@ func TestRandomHistoriesMatchModel(t *testing.T) {
 		h.checkModel(seen)
 		clean = passed + 1
 	}
-	unseen := func(must string) bool { return seen[must] == 0 }
-	for rounds := 0; rounds == 0 || rounds < 4 && slices.ContainsFunc(mustBeSeen, unseen); rounds++ {
-		rapid.Check(t, check)
-	}
-	t.Logf("seen: %v", seen)
-	if i := slices.IndexFunc(mustBeSeen, unseen); i >= 0 {
-		t.Errorf("%q was never seen", mustBeSeen[i])
-	}
+	testkit.CheckCovering(t, mustBeSeen, seen, check)
 }
 
 // mustBeSeen lists the outcomes that a run must cover.

@@ -13,6 +13,7 @@ import (
 	"github.com/google/uuid"
 	"pgregory.net/rapid"
 
+	"ticketrush/internal/testkit"
 	"ticketrush/internal/testkit/ledgertest"
 	"ticketrush/internal/witness"
 	"ticketrush/ledger"
@@ -112,9 +113,6 @@ var limitSequences = sync.OnceFunc(func() {
 	}
 })
 
-// roundsMax limits the rounds of sequences that are run to cover rare cases.
-const roundsMax = 6
-
 // compareLedgers runs random sequences against both ledgers, and fails unless they cover every case in musts.
 func compareLedgers(t *testing.T, mostly stepMix, musts []string) {
 	database := ledgertest.Database(t)
@@ -146,15 +144,7 @@ func compareLedgers(t *testing.T, mostly stepMix, musts []string) {
 		p.compareRows()
 		p.compareAllocations()
 	}
-	unseen := func(must string) bool { return seen[must] == 0 }
-	for rounds := 0; rounds == 0 || rounds < roundsMax && slices.ContainsFunc(musts, unseen); rounds++ {
-		rapid.Check(t, check)
-	}
-	for _, must := range musts {
-		if seen[must] == 0 {
-			t.Errorf("%q was never seen: %v", must, seen)
-		}
-	}
+	testkit.CheckCovering(t, musts, seen, check)
 }
 
 func (p *pair) must(err error) {

@@ -24,7 +24,11 @@ func (p *pair) wide() {
 	now := nowMs()
 	switch what := rapid.IntRange(0, 39).Draw(p.T, "wide step"); {
 	case what < 6 || what > 26:
-		p.advanceWideHold(id, now)
+		// Several steps in a row reach the late stages, such as the refund of a sold leg, in most runs.
+		for range rapid.IntRange(1, 4).Draw(p.T, "steps towards the sale") {
+			p.advanceWideHold(id, now)
+			p.freeLegs(id)
+		}
 	case what < 8:
 		p.wideBegin(id)
 	case what < 10:
