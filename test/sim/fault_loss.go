@@ -23,7 +23,7 @@ const (
 // a random time, or just before the next flush that pins or sells a seat.
 func (w *World) planLoss() {
 	w.after(w.between(600*time.Millisecond, w.plan.chaos/2), func() {
-		if w.database.copyAtSale = !w.chance(4); !w.database.copyAtSale {
+		if w.database.copyAtSale = !w.chance(4) && !w.plan.quietSplit; !w.database.copyAtSale {
 			w.copyLedger()
 		}
 	})
@@ -53,6 +53,9 @@ func (w *World) copyLedger() {
 	l := w.loss.branch(w.ledger)
 	lag := w.between(0, []time.Duration{0, 30 * time.Millisecond, 700 * time.Millisecond}[w.rng.IntN(3)])
 	w.database.congested = w.chance(2)
+	if w.plan.quietSplit {
+		lag, w.database.congested = 0, false
+	}
 	w.after(lag, func() { w.promote(l) })
 }
 

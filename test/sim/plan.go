@@ -28,6 +28,9 @@ type plan struct {
 
 	loss         lossKind
 	asynchronous bool // the nodes' ledger_replication
+	// quietSplit means that the only fault is a second primary, which at first lacks no commit. The barrier then finds no
+	// loss, and only the nodes' reports of their servers keep both primaries from selling.
+	quietSplit bool
 
 	slowNet, duplicates, impatient, eager                      bool
 	slowBank, lateBank, doubleBank, silentBank, refusesCapture bool
@@ -78,6 +81,9 @@ func newPlan(rng *rand.Rand, seed uint64) plan {
 		if sometimes(rng, f.tenths) {
 			p.faults = append(p.faults, f)
 		}
+	}
+	if p.quietSplit = p.loss == twoPrimaries && seed%3 == 0; p.quietSplit {
+		p.faults, p.slowNet = nil, false
 	}
 	return p
 }

@@ -15,17 +15,31 @@ import (
 // massBatch is the number of orders that a mass refund processes per transaction.
 const massBatch = 2
 
-// requestRefund requests a full or partial refund of an order from a random node, sometimes twice.
+// requestRefund requests a full or partial refund of an order. In every other seed, a partial refund is followed at
+// once by one for the other seats, so that two refunds of the order are in flight.
 func (c *client) requestRefund(o *Order) {
 	w := c.w
-	var seats []stock.SeatID
+	var seats, others []stock.SeatID
 	if w.chance(2) {
 		for i, line := range o.Lines {
-			if !o.ended(i) && (len(seats) == 0 || w.chance(3)) {
+			switch {
+			case o.ended(i):
+			case len(seats) == 0 || w.chance(3):
 				seats = append(seats, line.Seat)
+			default:
+				others = append(others, line.Seat)
 			}
 		}
 	}
+	c.sendRefund(o, seats)
+	if len(others) > 0 && w.seed%2 == 0 {
+		c.sendRefund(o, others)
+	}
+}
+
+// sendRefund sends one refund request to a random node, sometimes twice. No seats means the whole order.
+func (c *client) sendRefund(o *Order, seats []stock.SeatID) {
+	w := c.w
 	refund := c.request().Key
 	for range 1 + w.rng.IntN(2) {
 		p := w.randomProcess()
