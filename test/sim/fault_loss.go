@@ -81,7 +81,16 @@ func (w *World) promote(l *Ledger) {
 		w.seen[SawLaggingStandby]++
 		w.replacePrimary(l, "")
 	}
-	// A server failure often coincides with node crashes or network partitions.
+	// A server failure often coincides with node crashes or network partitions. A power failure restarts all nodes, so
+	// that no witness of the lost commits remains.
+	if w.plan.asynchronous && w.seed%3 == 0 {
+		for _, p := range w.alive() {
+			w.tracef(p.name, "loses power")
+			p.exit()
+			w.after(w.between(20*time.Millisecond, 100*time.Millisecond), func() { w.bootIfDown(p.id) })
+		}
+		return
+	}
 	for range w.rng.IntN(3) {
 		[]func(){w.kill, w.kill, w.cutDatabase, w.cutPeers}[w.rng.IntN(4)]()
 	}
