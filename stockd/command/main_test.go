@@ -85,6 +85,8 @@ func TestErrorsNameCauseAndRemedy(t *testing.T) {
 				"\"loud\"\ntrusted_proxies = [\"me\"]\n")}, 2,
 			[]string{"STOCKD_API_ADDR", "internal_key_file", "gossip_key_file", "lanes", "log_level", "trusted_proxies",
 				"postgres (STOCKD_POSTGRES)", "secrets_file", "stockd keys new", "internal_advertise"}},
+		"public profiles": {[]string{"serve", "--config", nodeConfig(t, "pprof_addr = \"0.0.0.0:6060\"\n")}, 2,
+			[]string{"STOCKD_PPROF_ADDR", "loopback", "SSH tunnel"}},
 		"missing key file": {[]string{"serve", "--config", nodeConfig(t, "room_keys_file = \"/nowhere/room.keys\"\n")}, 3,
 			[]string{"/nowhere/room.keys", "stockd keys", "STOCKD_ROOM_KEYS_FILE"}},
 		"event not UTF-8": {[]string{"event", "create", write(t, "event.json", "{\n\"name\": \"Fr\xfchling\"}"),

@@ -37,6 +37,9 @@ type Config struct {
 	// InternalAdvertise is the address at which other nodes and the edges reach the internal listener. Set it if
 	// internal_addr is a wildcard address or behind NAT. Default: internal_addr.
 	InternalAdvertise string `toml:"internal_advertise"`
+	// PprofAddr is the listen address for Go's runtime profiles, under /debug/pprof/. It has no authentication, so it must
+	// be a loopback address. By default the listener is off.
+	PprofAddr string `toml:"pprof_addr"`
 	// GossipAddr is the TCP and UDP listen address for cluster membership gossip. A non-loopback address requires
 	// gossip_key_file. Default: 127.0.0.1:7201.
 	GossipAddr string `toml:"gossip_addr"`

@@ -37,6 +37,10 @@ func (c Config) Validate(environ []string) error {
 			reject(setting, "%v", err)
 		}
 	}
+	if c.PprofAddr != "" && (checkAddr(c.PprofAddr) != nil || !isLoopback(c.PprofAddr)) {
+		reject("pprof_addr", "%q is not a loopback address with a port, such as 127.0.0.1:6060; profiles have no "+
+			"authentication, so reach them from another machine through an SSH tunnel", c.PprofAddr)
+	}
 	if c.GossipAdvertise != "" {
 		if err := checkAddr(c.GossipAdvertise); err != nil {
 			reject("gossip_advertise", "%v", err)

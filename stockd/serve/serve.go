@@ -65,6 +65,11 @@ func Run(ctx context.Context, c config.Config, s config.Secrets, log *slog.Logge
 	if err != nil {
 		return err
 	}
+	stopPprof, err := startPprof(ctx, c.PprofAddr, log)
+	if err != nil {
+		return err
+	}
+	defer stopPprof()
 	open := func(ctx context.Context) error {
 		if err := n.Open(ctx); err != nil {
 			return err
