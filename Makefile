@@ -70,8 +70,9 @@ race-core: postgres ## Run the concurrent packages and a few cluster tests under
 check: ## Check formatting, lint, API compatibility, generated code, the Caddyfile, OpenAPI and links.
 	scripts/check.sh
 
-bench: postgres build ## Compare holds with Redis and Postgres designs, then run the benchmarks; BENCH_FLAGS="-rounds 1" is quicker.
+bench: postgres build ## Compare whole purchases and holds with other designs, then run the benchmarks; BENCH_FLAGS="-rounds 1" is quicker.
 	$(GO) build -o bin/bench ./test/bench/cmd
+	bin/bench -purchases 2500 -rounds 5 -connections 64,256 $(BENCH_FLAGS)
 	redis=$$(scripts/need-redis.sh) && bin/bench -redis-server "$$redis" $(BENCH_FLAGS)
 	bin/bench -growth
 	scripts/bench.sh

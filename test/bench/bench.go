@@ -19,6 +19,8 @@ type Options struct {
 	Caddy  string // path of the edge's binary, for Growth
 	Redis  string // path of redis-server
 	Rounds int    // number of trials per system
+	// Purchases is the size of a trial of whole purchases.
+	Purchases int
 	// Turn is the measured duration of one trial. It must not exceed TurnMax. Many short trials average out a noisy host.
 	Turn time.Duration
 	// Connections lists the concurrency of each closed-loop load. Rate, if positive, adds an open-loop load with that many
@@ -43,7 +45,7 @@ type system interface {
 // rowsPoolSize is the Postgres pool size of the row-per-seat design, its optimum on two cores.
 const rowsPoolSize = 16
 
-// Run benchmarks all systems in interleaved trials and writes a table for each workload and load.
+// Run benchmarks the holds of all systems in interleaved trials and writes a table for each workload and load.
 func Run(ctx context.Context, o Options, out io.Writer) (err error) {
 	if o.Only != "" && !slices.ContainsFunc(workloads, func(c *workload) bool { return c.event == o.Only }) {
 		return fmt.Errorf("unknown workload %q; want area, seats or limited", o.Only)
@@ -59,7 +61,7 @@ func Run(ctx context.Context, o Options, out io.Writer) (err error) {
 	}()
 	starts := []func() (system, error){
 		func() (system, error) { return startCluster(ctx, o, o.Stockd, oneName, 1, 21100) },
-		func() (system, error) { return startCluster(ctx, o, o.Stockd, "ticketrush, 3 nodes", 3, 21200) },
+		func() (system, error) { return startCluster(ctx, o, o.Stockd, threeName, 3, 21200) },
 		func() (system, error) {
 			return startPeer(ctx, redisName, Peer{Design: "redis", Listen: "127.0.0.1:21301", Connections: 4}, o.Redis)
 		},
@@ -101,6 +103,7 @@ func Run(ctx context.Context, o Options, out io.Writer) (err error) {
 
 const (
 	oneName   = "ticketrush, 1 node"
+	threeName = "ticketrush, 3 nodes"
 	redisName = "Go + Redis, copy in Postgres"
 	rowsName  = "Go + Postgres rows"
 )

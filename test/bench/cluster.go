@@ -97,6 +97,10 @@ func (c *cluster) url(k *workload, n int) string {
 	return c.api[n%len(c.api)] + "/v1/events/" + c.slug(k) + "/holds"
 }
 
+func (c *cluster) storefront() storefront {
+	return storefront{urls: c.api, event: c.slug(best), key: c.Demo.Ready().APIKey}
+}
+
 // commands matches the metric that counts segment commands by result.
 var commands = regexp.MustCompile(`(?m)^stockd_command_seconds_count\{result="(\w+)"\} (\S+)$`)
 

@@ -27,7 +27,7 @@ type holdStore interface {
 
 // Peer configures the server of a design that ticketrush is compared with.
 type Peer struct {
-	Design      string // "redis" or "rows"
+	Design      string // "redis" or "rows" for holds, "shop" for whole purchases
 	Listen      string
 	Redis       string // path of the Redis socket
 	Postgres    string // connection string
@@ -36,19 +36,28 @@ type Peer struct {
 
 // Serve runs the HTTP server of the comparison design p until ctx is done.
 func Serve(ctx context.Context, p Peer) error {
+	if p.Design == "shop" {
+		p.Postgres += shopPlanner
+	}
 	db, err := sql.Open("postgres", p.Postgres)
 	if err != nil {
 		return err
 	}
 	db.SetMaxOpenConns(p.Connections)
 	db.SetMaxIdleConns(p.Connections)
-	var k holdStore = &rowStore{db}
-	if p.Design == "redis" {
-		if k, err = newRedis(ctx, p.Redis, db); err != nil {
-			return err
-		}
+	var handler http.Handler = &peer{&rowStore{db}}
+	switch p.Design {
+	case "redis":
+		var store holdStore
+		store, err = newRedis(ctx, p.Redis, db)
+		handler = &peer{store}
+	case "shop":
+		handler, err = newPlainShop(ctx, db)
 	}
-	server := &http.Server{Handler: &peer{k}, Addr: p.Listen, ReadHeaderTimeout: 10 * time.Second}
+	if err != nil {
+		return err
+	}
+	server := &http.Server{Handler: handler, Addr: p.Listen, ReadHeaderTimeout: 10 * time.Second}
 	go func() {
 		<-ctx.Done()
 		_ = server.Close()
@@ -98,14 +107,22 @@ func (p *peer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 // peerSystem manages the processes of a design that ticketrush is compared with.
 type peerSystem struct {
 	label    string
+	design   string
 	listen   string
-	redis    string // path of the Redis socket; empty for the row-per-seat design
+	redis    string // path of the Redis socket; empty for the other designs
 	postgres *pgdev.Server
 	children []*exec.Cmd
 }
 
 func (r *peerSystem) name() string                  { return r.label }
 func (r *peerSystem) url(c *workload, _ int) string { return "http://" + r.listen + "/" + c.kind }
+
+func (r *peerSystem) storefront() storefront {
+	return storefront{urls: []string{"http://" + r.listen}, event: best.event}
+}
+
+// DSN returns the connection string of the peer's database.
+func (r *peerSystem) DSN() string { return r.postgres.DSN("postgres") }
 
 func (r *peerSystem) pids() []int {
 	pids := []int{r.postgres.Pid()}
@@ -116,8 +133,11 @@ func (r *peerSystem) pids() []int {
 }
 
 func (r *peerSystem) refill(ctx context.Context) error {
-	if r.redis != "" {
+	switch r.design {
+	case "redis":
 		return fillRedis(ctx, r.redis)
+	case "shop":
+		return nil // its seats last for a whole run
 	}
 	return errors.Join(
 		r.postgres.Exec(ctx, "postgres", "UPDATE seats SET hold = NULL WHERE section > 0 AND hold IS NOT NULL"),
@@ -125,7 +145,7 @@ func (r *peerSystem) refill(ctx context.Context) error {
 }
 
 func startPeer(ctx context.Context, label string, p Peer, redisServer string) (r *peerSystem, err error) {
-	r = &peerSystem{label: label, listen: p.Listen}
+	r = &peerSystem{label: label, design: p.Design, listen: p.Listen}
 	defer func() {
 		if err != nil {
 			err = errors.Join(err, r.Stop())
@@ -134,9 +154,12 @@ func startPeer(ctx context.Context, label string, p Peer, redisServer string) (r
 	if r.postgres, err = pgdev.Start(ctx, pgdev.Options{Durable: true}); err != nil {
 		return r, err
 	}
-	p.Postgres = r.postgres.DSN("postgres")
-	if err := r.postgres.Exec(ctx, "postgres", fmt.Sprintf(peerSchema, areaCapacity, sections,
-		rowsPerSection*seatsPerRow)); err != nil {
+	p.Postgres = r.DSN()
+	schema := fmt.Sprintf(peerSchema, areaCapacity, sections, rowsPerSection*seatsPerRow)
+	if p.Design == "shop" {
+		schema = fmt.Sprintf(shopSchema, seatCount)
+	}
+	if err := r.postgres.Exec(ctx, "postgres", schema); err != nil {
 		return r, err
 	}
 	if p.Design == "redis" {

@@ -32,13 +32,14 @@ func run(ctx context.Context) (err error) {
 	flag.StringVar(&o.Only, "only", "", "run only this workload: area, seats or limited")
 	flag.StringVar(&o.Caddy, "caddy", "bin/caddy", "path of the edge's binary, for -growth")
 	growth := flag.Bool("growth", false, "compare a typical deployment with one ten times as large, without peers")
+	flag.IntVar(&o.Purchases, "purchases", 0, "compare whole purchases instead of holds, in trials of this many")
 	flag.StringVar(&o.Redis, "redis-server", "redis-server", "path of redis-server")
 	flag.IntVar(&o.Rounds, "rounds", 15, "number of trials per system")
 	flag.DurationVar(&o.Turn, "turn", bench.TurnMax/5, "duration of one trial; many short trials average out a noisy host")
 	flag.IntVar(&o.Rate, "rate", 3000, "holds per second of the open-loop load; 0 skips it")
 	connections := flag.String("connections", "16,64,256", "comma-separated connection counts of the closed-loop loads")
 	p := bench.Peer{}
-	flag.StringVar(&p.Design, "serve", "", "run as a peer: redis or rows")
+	flag.StringVar(&p.Design, "serve", "", "run as a peer: redis, rows or shop")
 	flag.StringVar(&p.Listen, "listen", "", "listen address of the peer")
 	flag.StringVar(&p.Redis, "redis", "", "socket of the peer's Redis")
 	flag.StringVar(&p.Postgres, "postgres", "", "connection string of the peer's Postgres")
@@ -64,6 +65,9 @@ func run(ctx context.Context) (err error) {
 	}
 	if *growth {
 		return bench.Growth(ctx, o, os.Stdout)
+	}
+	if o.Purchases != 0 {
+		return bench.Purchases(ctx, o, os.Stdout)
 	}
 	return bench.Run(ctx, o, os.Stdout)
 }
