@@ -38,7 +38,7 @@ type Config struct {
 	// internal_addr is a wildcard address or behind NAT. Default: internal_addr.
 	InternalAdvertise string `toml:"internal_advertise"`
 	// PprofAddr is the listen address for Go's runtime profiles, under /debug/pprof/. It has no authentication, so it must
-	// be a loopback address. By default the listener is off.
+	// be a loopback address. Default: none.
 	PprofAddr string `toml:"pprof_addr"`
 	// GossipAddr is the TCP and UDP listen address for cluster membership gossip. A non-loopback address requires
 	// gossip_key_file. Default: 127.0.0.1:7201.
