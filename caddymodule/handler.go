@@ -56,7 +56,7 @@ func (h *Handler) Provision(ctx caddy.Context) error {
 		return fmt.Errorf("waiting_room %s: %w", h.Room, err)
 	}
 	var err error
-	if h.page, err = page.New(h.PageDir, draw.VerifyScript); err != nil {
+	if h.page, err = page.NewBundled(h.PageDir, draw.VerifyScript); err != nil {
 		return fmt.Errorf("waiting_room %s: the page: %w", h.Room, err)
 	}
 	if h.About != nil {

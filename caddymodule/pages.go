@@ -71,18 +71,28 @@ func (h *Handler) renderPage(w http.ResponseWriter, r *http.Request, v visit, vi
 		change(&changed)
 		data = changed
 	}
-	if request.AcceptsGzip(r) && h.page.Gzip(b, data) {
-		respond.SetHeaders(w.Header(), "Content-Encoding", "gzip")
-	} else if err := h.page.Render(b, data); err != nil {
+	if err := h.writeDocument(b, w.Header(), r, &data); err != nil {
 		h.log.Error("failed to render the waiting page", zap.Error(err))
 		h.writeNotReady(w)
 		return
 	}
-	respond.SetPageHeaders(w.Header(), data.CSP(), b.Len())
+	respond.SetPageHeaders(w.Header(), h.page.CSP(&data), b.Len())
 	w.WriteHeader(status)
 	if r.Method != http.MethodHead {
 		_, _ = w.Write(b.Bytes())
 	}
+}
+
+// writeDocument renders the page into b, in an encoding that r accepts, and sets Content-Encoding.
+func (h *Handler) writeDocument(b *bytes.Buffer, header http.Header, r *http.Request, data *page.Data) error {
+	if !request.AcceptsGzip(r) {
+		return h.page.Render(b, *data)
+	}
+	compressed, err := h.page.RenderGzip(b, *data)
+	if compressed {
+		respond.SetHeaders(header, "Content-Encoding", "gzip")
+	}
+	return err
 }
 
 // languageOf returns the language from the shop's lang cookie, or else the best match for Accept-Language.
@@ -157,8 +167,9 @@ func (h *Handler) safeReturn(back string) string {
 }
 
 // serveAsset serves a static file of the page. Pages request `VERSION/name`, where the version covers all files.
-// Scripts of other versions get 404, so that a browser never mixes modules during an upgrade. Unversioned names always
-// work, and may carry the file's own version in `?v=`.
+// Scripts of other versions get 404, so that a browser never mixes modules during an upgrade. The exception is the
+// last release, whose page cannot recover from that. Unversioned names always work, and may carry the file's own
+// version in `?v=`.
 func (h *Handler) serveAsset(w http.ResponseWriter, r *http.Request, path string) {
 	version, name, versioned := strings.Cut(path, "/")
 	if !versioned {
@@ -170,7 +181,7 @@ func (h *Handler) serveAsset(w http.ResponseWriter, r *http.Request, path string
 	}
 	body, gz, contentType, etag, ok := shown.Asset(name)
 	same := versioned && version == shown.Version()
-	if !ok || versioned && !same && strings.HasSuffix(name, ".js") {
+	if !ok || versioned && !same && strings.HasSuffix(name, ".js") && !page.IsUnbundledVersion(version) {
 		problem.UnknownAsset.Write(w)
 		return
 	}

@@ -12,10 +12,10 @@ import (
 )
 
 // An edge does not serve the scripts of another page version, and does not let its own files be cached under that
-// version. Unversioned URLs still work.
+// version. Unversioned URLs still work, and so do those of the last release.
 func TestAssetsOfAnotherVersion(t *testing.T) {
 	e := newEdge(t)
-	named := regexp.MustCompile(`/assets/([^"/]*)/page\.js"`)
+	named := regexp.MustCompile(`/assets/([^"/]*)/page\.css"`)
 	e.mustLoad("", shop)
 	old := named.FindStringSubmatch(e.fan().navigate("/buy/").text)
 	e.write("own/line.js", "export const mine = 1;\n")
@@ -35,6 +35,7 @@ func TestAssetsOfAnotherVersion(t *testing.T) {
 		fresh[1] + "/none.js":  {404, "no-store, private"},
 		old[1] + "/line.js":    {404, "no-store, private"},
 		old[1] + "/page.css":   {200, "no-store"},
+		"Released/line.js":     {200, "no-store"},
 		"line.js":              {200, "public, max-age=300"},
 		"line.js?v=" + own:     {200, year},
 		"line.js?v=AAAAAAAA":   {200, "no-store"},

@@ -79,8 +79,12 @@ func versionOf(assets map[string]asset) string {
 	for _, name := range slices.Sorted(maps.Keys(assets)) {
 		fmt.Fprintln(sum, name, assets[name].etag)
 	}
-	return base64.RawURLEncoding.EncodeToString(sum.Sum(nil)[:6])
+	return base64.RawURLEncoding.EncodeToString(sum.Sum(nil)[:9])
 }
+
+// IsUnbundledVersion reports whether version comes from the release that had no bundle, whose versions are shorter.
+// Its modules can be mixed with the current ones, as they are in an override directory.
+func IsUnbundledVersion(version string) bool { return len(version) == 8 }
 
 // FileVersion returns the part of an asset's ETag that may be appended to its unversioned URL as `?v=`.
 func FileVersion(etag string) string { return etag[3:11] }
@@ -101,19 +105,19 @@ func isHandoverText(key string) bool {
 var documentOnly = regexp.MustCompile(`^((auto|by|how|leave|valid)_.*|frame|late|options|honest|needs_js|progress|` +
 	`stock_left|lobby_count|reference|leave|check|enter|sound|notify|have|proof|verify|drawn|dir|group)$`)
 
-// hasCustomScripts reports whether the override directory replaces a script or the template.
+// hasCustomScripts reports whether the override directory replaces a script.
 func (s source) hasCustomScripts() bool {
 	for name := range assetTypes {
 		if path.Ext(name) == ".js" && s.replaces(name) {
 			return true
 		}
 	}
-	return s.replaces("page.html")
+	return false
 }
 
 func loadAssets(files source, locales map[string]locale) (map[string]asset, error) {
 	out := make(map[string]asset, len(assetTypes)+len(locales))
-	shipped := !files.hasCustomScripts()
+	shipped := !files.hasCustomScripts() && !files.replaces("page.html")
 	for lang, l := range locales {
 		first, later := locale{}, locale{}
 		for key, text := range l {

@@ -15,7 +15,7 @@ const (
 	// cachedPagesMax limits the cached pages. It covers the rounded positions of a queue in ten languages and a few paths.
 	cachedPagesMax = 512
 	// cachedReturnMax limits the length of a cached page's return path, which the client controls. That bounds a cached
-	// page to 16 KB.
+	// page to 16 KB, plus an inlined logo.
 	cachedReturnMax = 256
 )
 
@@ -23,6 +23,7 @@ const (
 // inserted: the delay before the first poll, and the reference code for support. Its last field is nil if the page
 // shows no reference code.
 type cachedPage struct {
+	head, elements      []byte // precede the other parts; all pages share the inline elements
 	before, after, last []byte
 	deflated            deflated
 }
@@ -70,33 +71,57 @@ func (p *Page) renderCached(d Data) *cachedPage {
 	if bytes.Count(b.Bytes(), mark) != 1 || bytes.Count(b.Bytes(), []byte(referencePlaceholder)) != references {
 		return nil
 	}
-	before, rest, _ := bytes.Cut(b.Bytes(), mark)
+	head, elements, rest := p.inline.split(bytes.Clone(b.Bytes()))
+	before, rest, found := bytes.Cut(rest, mark)
+	if !found {
+		return nil
+	}
 	after, last, _ := bytes.Cut(rest, []byte(referencePlaceholder)) // last is nil without a reference
-	return &cachedPage{before: bytes.Clone(before), after: bytes.Clone(after), last: bytes.Clone(last)}
+	return &cachedPage{head: head, elements: elements, before: before, after: after, last: last}
 }
 
 // Render writes the page for one visitor. The output is a whole document in UTF-8.
 func (p *Page) Render(w io.Writer, d Data) error {
-	if p.rendered == nil || len(d.Return) > cachedReturnMax {
-		return p.execute(w, d)
-	}
-	key := cacheKeyOf(&d)
-	s, ok := p.rendered.Get(key)
-	if !ok {
-		if s = p.renderCached(d); s == nil {
-			return p.execute(w, d)
-		}
-		p.rendered.Add(key, s)
-	}
-	_, err := w.Write(s.before)
-	if err == nil {
-		_, err = w.Write(strconv.AppendInt(make([]byte, 0, 20), d.NextPollMs, 10))
-	}
-	if err == nil {
-		_, err = w.Write(s.after)
-	}
-	if err == nil && s.last != nil {
-		_, err = io.WriteString(w, template.HTMLEscapeString(d.Reference)+string(s.last))
+	parts, err := p.renderParts(d)
+	for i := 0; err == nil && i < len(parts); i++ {
+		_, err = w.Write(parts[i])
 	}
 	return err
+}
+
+// parts is a document in pieces, some of which may be empty. The caller must not modify them.
+type parts [7][]byte
+
+// elementsPart is the index of the inline elements in parts.
+const elementsPart = 1
+
+// renderParts returns the page for one visitor, from the cache if possible.
+func (p *Page) renderParts(d Data) (parts, error) {
+	s := p.lookUpOrRender(&d)
+	if s == nil {
+		var b bytes.Buffer
+		err := p.execute(&b, d)
+		head, elements, rest := p.inline.split(b.Bytes())
+		return parts{head, elements, rest}, err
+	}
+	var reference []byte
+	if s.last != nil {
+		reference = []byte(template.HTMLEscapeString(d.Reference))
+	}
+	return parts{s.head, s.elements, s.before, strconv.AppendInt(nil, d.NextPollMs, 10), s.after, reference, s.last}, nil
+}
+
+// lookUpOrRender returns the cached page for d, or nil if it cannot be cached.
+func (p *Page) lookUpOrRender(d *Data) *cachedPage {
+	if p.rendered == nil || len(d.Return) > cachedReturnMax {
+		return nil
+	}
+	key := cacheKeyOf(d)
+	s, ok := p.rendered.Get(key)
+	if !ok {
+		if s = p.renderCached(*d); s != nil {
+			p.rendered.Add(key, s)
+		}
+	}
+	return s
 }

@@ -16,17 +16,20 @@ var captchaSources = map[string]string{
 }
 
 // CSP returns the page's Content-Security-Policy: the constant CSP, extended with the CAPTCHA provider's origins if
-// there is one.
-func (d *Data) CSP() string {
-	if d.Captcha == nil {
-		return CSP
+// there is one. A page from [NewBundled] needs [Page.CSP] instead.
+func (d *Data) CSP() string { return d.Captcha.extendPolicy(CSP) }
+
+// extendPolicy adds the provider's origins to a Content-Security-Policy. c may be nil.
+func (c *Captcha) extendPolicy(policy string) string {
+	if c == nil {
+		return policy
 	}
-	scheme, rest, _ := strings.Cut(d.Captcha.Script, "://")
+	scheme, rest, _ := strings.Cut(c.Script, "://")
 	host, _, _ := strings.Cut(rest, "/")
 	if scheme != "https" && scheme != "http" || host == "" || strings.ContainsAny(host, " \t\r\n;,'\"?#") {
-		return CSP // prevents injection into the header
+		return policy // prevents injection into the header
 	}
-	from := " " + scheme + "://" + host + captchaSources[d.Captcha.Provider]
+	from := " " + scheme + "://" + host + captchaSources[c.Provider]
 	return strings.NewReplacer("script-src 'self'", "script-src 'self'"+from, "style-src 'self'", "style-src 'self'"+from,
-		"connect-src 'self'", "connect-src 'self'"+from+"; frame-src"+from).Replace(CSP)
+		"connect-src 'self'", "connect-src 'self'"+from+"; frame-src"+from).Replace(policy)
 }

@@ -3,8 +3,10 @@
 //
 // The page has these properties:
 //
-//   - It uses no third-party resources, inline scripts or styles, or event handler attributes, so it works under
-//     [CSP].
+//   - It uses no third-party resources or event handler attributes. The page from [New] has no inline scripts or
+//     styles, and works under [CSP].
+//   - The page from [NewBundled], which the edge serves, loads a single file. [Page.CSP] allows its inline elements by
+//     their hashes.
 //   - All of its files together are under 30 KB compressed, which a test checks.
 //   - It works without JavaScript, using forms and an automatic refresh that can be disabled.
 //   - An override directory replaces any file by name: page.html, page.css, brand.css, logo.svg, the scripts and

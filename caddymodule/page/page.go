@@ -14,7 +14,7 @@ import (
 	lru "github.com/hashicorp/golang-lru/v2"
 )
 
-// CSP is the Content-Security-Policy for the page's assets. Serve the page itself with [Data.CSP].
+// CSP is the Content-Security-Policy for the page's assets. Serve the page itself with [Page.CSP].
 const CSP = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; connect-src 'self'; " +
 	"form-action 'self'; base-uri 'none'; frame-ancestors 'none'"
 
@@ -99,6 +99,7 @@ type Page struct {
 	templates map[string]*template.Template // by language, with the messages inserted
 	locales   map[string]locale
 	assets    map[string]asset
+	inline    inline                            // zero unless the page is bundled
 	version   string                            // hash of all assets
 	rendered  *lru.Cache[cacheKey, *cachedPage] // nil with a custom page.html, which may show any field of Data
 }
@@ -106,7 +107,18 @@ type Page struct {
 // New loads the page. If overrideDir is not empty, its files replace the embedded ones of the same name. verifyScript
 // is the module verify.js from package draw, which verifies a receipt in the browser.
 func New(overrideDir string, verifyScript []byte) (*Page, error) {
+	return load(source{dir: overrideDir, verify: verifyScript}, false)
+}
+
+// NewBundled is like New, but a browser needs only one file besides the document: the scripts are bundled, and the
+// styles and the logo are inlined. Serve the page with [Page.CSP]. If overrideDir replaces a script, nothing is
+// bundled, because that script may depend on the URLs of the modules.
+func NewBundled(overrideDir string, verifyScript []byte) (*Page, error) {
 	files := source{dir: overrideDir, verify: verifyScript}
+	return load(files, !files.hasCustomScripts())
+}
+
+func load(files source, bundled bool) (*Page, error) {
 	p := &Page{templates: map[string]*template.Template{}}
 	var err error
 	if p.locales, err = loadLocales(files); err != nil {
@@ -114,6 +126,12 @@ func New(overrideDir string, verifyScript []byte) (*Page, error) {
 	}
 	if p.assets, err = loadAssets(files, p.locales); err != nil {
 		return nil, err
+	}
+	if bundled {
+		if err := addBundles(p.assets); err != nil {
+			return nil, err
+		}
+		p.inline = newInline(p.assets)
 	}
 	p.version = versionOf(p.assets)
 	if !files.replaces("page.html") {
@@ -146,8 +164,10 @@ func (p *Page) compile(text, lang string, l locale) (*template.Template, error) 
 	for i := range modules {
 		modules[i] = p.version + "/" + modules[i]
 	}
+	bundle, _ := p.assetPath(bundleName(lang)) // empty unless the page is bundled
 	if err := fixed.Execute(&b, map[string]any{
 		"T": map[string]string(l), "Lang": lang, "Modules": modules,
+		"Bundle": bundle, "Inline": template.HTML(inlinePlaceholder), "Inlined": p.inline.styles, "Logo": p.inline.logo,
 		// watch.js detects a failed page.js by the hidden actions element, which a custom script may never show.
 		"Watch": bytes.Contains(p.assets["page.js"].body, []byte("actions")),
 	}); err != nil {
@@ -185,7 +205,7 @@ type script struct {
 	TurnOver    bool   `json:"turn_over,omitempty"`
 }
 
-// execute runs the template for one visitor.
+// execute runs the template for one visitor. The output lacks the inline elements.
 func (p *Page) execute(w io.Writer, d Data) error {
 	if _, ok := p.locales[d.Lang]; !ok {
 		d.Lang = DefaultLocale

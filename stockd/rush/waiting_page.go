@@ -192,7 +192,7 @@ func (p *waitingPage) settle(ctx context.Context) error {
 		}
 		return p.join(ctx, "")
 	}
-	if i := slices.IndexFunc(p.document.files, func(f string) bool { return path.Base(f) == "page.js" }); i >= 0 {
+	if i := slices.IndexFunc(p.document.files, func(f string) bool { return path.Ext(f) == ".js" }); i >= 0 {
 		if err := p.tab.loadFile(ctx, path.Dir(p.document.files[i])+"/work.js"); err != nil {
 			return err
 		}

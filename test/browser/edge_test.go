@@ -60,10 +60,12 @@ http://127.0.0.1:%[2]d {
 // startEdge starts an edge with additional room settings and the given availability JSON.
 func startEdge(t *testing.T, settings, stock string) *edge {
 	t.Helper()
-	caddy, err := filepath.Abs(filepath.Join("..", "..", "bin", "caddy"))
-	if err != nil {
-		t.Fatal(err)
-	}
+	return startEdgeProgram(t, filepath.Join("..", "..", "bin", "caddy"), settings, stock)
+}
+
+// startEdgeProgram is like startEdge, with the given Caddy program.
+func startEdgeProgram(t *testing.T, caddy, settings, stock string) *edge {
+	t.Helper()
 	dir, err := os.MkdirTemp("", "room") // not t.TempDir: a socket path is limited to 107 bytes
 	if err != nil {
 		t.Fatal(err)

@@ -15,7 +15,7 @@ func TestRoomShowsTheServersEstimate(t *testing.T) {
 	ada := newFan(t, startChromium(t), "Ada", 0)
 	ada.do("open the page", chromedp.Navigate(e.url+"/buy/"))
 	ada.until("load the page's modules", `(() => {
-		const load = (name) => import(performance.getEntriesByType('resource').find((r) => r.name.includes(name)).name);
+		const load = (name) => import(new URL(name, document.querySelector('#wr-bundle').src));
 		if (document.querySelector('#actions').hidden) return false;
 		window.loading ||= Promise.all([load('line.js'), load('view.js')]).then(([line, view]) => {
 			window.shown = (state, rank) => {

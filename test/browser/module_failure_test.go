@@ -20,8 +20,8 @@ func blockFiles(names ...string) step {
 	return command(network.SetBlockedURLs, network.SetBlockedURLsParams{URLPatterns: blocked})
 }
 
-// TestRoomFallsBackWhenModuleFails blocks each JavaScript module in turn. The page must fall back to its no-script
-// version and still admit the visitor automatically.
+// TestRoomFallsBackWhenModuleFails blocks the bundle, and each module that replaces it in turn. The page must fall
+// back to its no-script version and still admit the visitor automatically.
 func TestRoomFallsBackWhenModuleFails(t *testing.T) {
 	e := startEdge(t, "", fewLeft)
 	inside := e.visitor()
@@ -29,12 +29,13 @@ func TestRoomFallsBackWhenModuleFails(t *testing.T) {
 	chromium := startChromium(t)
 	// no auto-refresh, which would interrupt the audit
 	still := newFan(t, chromium, "without page.js, standing still", 320)
-	still.do("open the page", blockFiles("page.js"), chromedp.Navigate(e.url+"/buy/?refresh=0"), visible("a.primary"))
+	still.do("open the page", blockFiles(bundle, "page.js"), chromedp.Navigate(e.url+"/buy/?refresh=0"),
+		visible("a.primary"))
 	still.auditScreens("a page that lost a module")
 	var all []*fan
 	for _, module := range []string{"page.js", "view.js", "line.js", "alerts.js", "proof.js", "key.js", "text.en.js"} {
 		f := newFan(t, chromium, "without "+module, 320)
-		f.do("open the page", blockFiles(module), chromedp.Navigate(e.url+"/buy/"))
+		f.do("open the page", blockFiles(bundle, module), chromedp.Navigate(e.url+"/buy/"))
 		all = append(all, f)
 	}
 	for _, f := range all {
@@ -54,7 +55,7 @@ func TestRoomRecoversFromFailedModule(t *testing.T) {
 	chromium := startChromium(t)
 	ada, ben := newFan(t, chromium, "Ada", 0), newFan(t, chromium, "Ben", 320)
 	for _, f := range []*fan{ada, ben} {
-		f.do("open the page", blockFiles("line.js"), chromedp.Navigate(e.url+"/buy/"),
+		f.do("open the page", blockFiles(bundle, "line.js"), chromedp.Navigate(e.url+"/buy/"),
 			visible(`form[action$="/join"] button`))
 		f.auditScreens("a lobby that lost a module")
 	}

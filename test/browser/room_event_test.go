@@ -111,11 +111,25 @@ func TestRoomShowsEventAndEstimate(t *testing.T) {
 // TestRoomWithReleasedPageOverrides uses the first release's waiting page as an operator's override, both whole and
 // file by file. The archive is `git archive df72658:caddymodule/page static locales`.
 func TestRoomWithReleasedPageOverrides(t *testing.T) {
-	released, err := zip.OpenReader("testdata/released-page.zip")
+	checkPageOverrides(t, "testdata/released-page.zip", ".")
+}
+
+// TestRoomWithLastReleasePageOverrides does the same with the last release's page.
+func TestRoomWithLastReleasePageOverrides(t *testing.T) {
+	checkPageOverrides(t, releasedFile(t, "source"), "caddymodule/page")
+}
+
+// checkPageOverrides takes a visitor through rooms that use the page in a directory of a zip archive.
+func checkPageOverrides(t *testing.T, archive, dir string) {
+	files, err := zip.OpenReader(archive)
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer released.Close()
+	defer files.Close()
+	released, err := fs.Sub(files, dir)
+	if err != nil {
+		t.Fatal(err)
+	}
 	chromium := startChromium(t)
 	for _, pattern := range strings.Fields("* *.js *.json page.html page.css page.js view.js line.js alerts.js " +
 		"handover.js key.js proof.js") {

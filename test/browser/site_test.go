@@ -139,13 +139,15 @@ func TestSiteReceivesFragmentAndReferrer(t *testing.T) {
 func TestSiteReceivesFragmentWhenModulesFail(t *testing.T) {
 	e := startSiteEdge(t, "", newSite(nil))
 	f := newFan(t, startChromium(t), "Old browser", 0)
-	f.do("lose a module", command(fetch.Enable, fetch.EnableParams{
-		Patterns: []*fetch.RequestPattern{{URLPattern: "*/page.js"}},
+	f.do("lose the scripts", command(fetch.Enable, fetch.EnableParams{
+		Patterns: []*fetch.RequestPattern{{URLPattern: "*/" + bundle}, {URLPattern: "*/page.js"}},
 	}))
 	eval[bool](f, `(location.href = '`+e.url+`/buy/#/event/42', true)`)
-	f.do("fail the request", command(fetch.FailRequest, fetch.FailRequestParams{
-		RequestID: (<-f.paused).RequestID, ErrorReason: network.ErrorReasonFailed,
-	}))
+	for range 2 {
+		f.do("fail the request", command(fetch.FailRequest, fetch.FailRequestParams{
+			RequestID: (<-f.paused).RequestID, ErrorReason: network.ErrorReasonFailed,
+		}))
+	}
 	f.until("enter the shop with the fragment", inShop+` && location.hash === '#/event/42'`)
 }
 

@@ -151,7 +151,7 @@ function note() {
   if (misses_draw) return working && delay_s < lobby_s ? `${t.settle_work} ${t.settle_race}` : t.settle_late;
   if (working) return t.settle_work;
   const seconds = 5 * Math.max(1, Math.ceil((waited - Date.now()) / 5000));
-  if (seconds > 60) return `${t.settle_long.replace('{n}', Math.ceil(seconds / 60))} ${t.settle_auto}`;
+  if (seconds > 60 && t.settle_long) return `${t.settle_long.replace('{n}', Math.ceil(seconds / 60))} ${t.settle_auto}`;
   return `${t.settle_wait.replace('{n}', seconds)} ${t.settle_auto}`;
 }
 
@@ -490,6 +490,17 @@ function hurry() {
   schedule(-Math.max(0, asked + 3000 - Date.now()));
 }
 
+/** Loads the styles and the logo from their files if a second Content-Security-Policy, such as a proxy's, blocks them inline. */
+function loadBlockedFiles() {
+  for (const style of document.querySelectorAll('style[data-file]')) {
+    const href = new URL(style.dataset.file, import.meta.url);
+    if (!style.sheet) style.replaceWith(Object.assign(document.createElement('link'), {rel: 'stylesheet', href}));
+  }
+  const logo = document.querySelector('img.logo[src^="data:"]');
+  logo?.decode().catch(() => { logo.src = new URL('logo.svg', import.meta.url); });
+}
+
+loadBlockedFiles();
 if (!window.HTMLDialogElement) import('./dialog.js');
 $('actions').hidden = false; // watch.js takes it for the sign that this script runs
 $('leave').hidden = false;

@@ -53,7 +53,7 @@ const explained = ['lobby', 'drawing', 'queued', 'next', 'signin']; // a note re
 /** Shows a state: place, doc, clock, drawn, ahead, wait, asks, note, signIn, as page.js has them. */
 export function show(state, now) {
   const {place, doc} = now;
-  if (place && doc?.waits && (state === 'queued' || state === 'next')) {
+  if (line.estimate && place && doc?.waits && (state === 'queued' || state === 'next')) {
     now.wait = line.estimate(doc, place);
     if (now.ahead && now.wait >= 5) state = 'queued'; // called, but behind a backlog
   }
@@ -169,7 +169,7 @@ show.forget = () => {
 };
 
 const stockText = (left, held) => number(line.roughly(left)) +
-  (held ? ` ${t.stock_held.replace('{n}', number(line.roughly(held)))}` : '');
+  (held && t.stock_held ? ` ${t.stock_held.replace('{n}', number(line.roughly(held)))}` : '');
 
 function showStock(counted, {doc, ahead}) {
   const stock = doc?.stock?.left;

@@ -45,6 +45,15 @@
     ask.send();
   }
 
+  /* An edge of another version does not have the bundle, but every edge serves the modules without a version. */
+  addEventListener('error', function (e) {
+    if (e.target.id !== 'wr-bundle') return;
+    var script = document.createElement('script');
+    script.type = 'module';
+    script.src = e.target.src.replace(/[^/]*\/[^/]*$/, 'page.js');
+    document.head.appendChild(script);
+  }, true);
+
   var timer = setInterval(function () {
     if (document.readyState === 'loading') return;
     if (runs()) {
