@@ -47,6 +47,9 @@ func TestLocalPassthroughWhileOwnerIsUnreachable(t *testing.T) {
 	if frontier.Get("Wr-Local-Passthrough") != "true" {
 		t.Errorf("open waiting pages do not learn of it: %v", frontier)
 	}
+	if a := s.browser().do("POST", "/.wr/v1/demo/join", "{}", "Wr-Include", "frontier"); a.json(t)["frontier"] != nil {
+		t.Errorf("new waiting pages do not learn of it: %s", a.text)
+	}
 	wantStatus(t, change("enforce", "too early"), http.StatusOK)
 	wantStatus(t, s.browser().do("GET", "/.wr/v1/demo/frontier", "", "If-None-Match", frontier.Get("Etag")), http.StatusOK)
 	wantStatus(t, s.browser().get("/buy/"), http.StatusTooManyRequests)

@@ -149,7 +149,7 @@ func (h *Handler) serveHandover(w http.ResponseWriter, r *http.Request) {
 		http.Redirect(w, r, h.safeReturn(in.back), http.StatusSeeOther)
 		return
 	}
-	h.writePlace(w, v, in.Return)
+	h.writePlace(w, r, v, in.Return)
 }
 
 // rejectHandover responds to a failed offer or handover with a problem document, or with the page for a form.

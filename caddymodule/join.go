@@ -5,6 +5,7 @@ import (
 	"crypto/hmac"
 	"crypto/rand"
 	"crypto/sha256"
+	"encoding/json"
 	"net/http"
 	"strconv"
 	"time"
@@ -32,9 +33,23 @@ type placeJSON struct {
 	Settle     *settleJSON   `json:"settle,omitempty"`
 	Slow       bool          `json:"slow,omitempty"`
 	Reference  string        `json:"reference,omitempty"` // support reference of a delayed visitor
+	// Frontier is a summary of the frontier document, if the request has `Wr-Include: frontier`.
+	Frontier json.RawMessage `json:"frontier,omitempty"`
 }
 
-func (h *Handler) writePlace(w http.ResponseWriter, v visit, back string) {
+// includedFrontier returns the summary of the frontier document if r asks for it, which saves a new visitor one
+// request. It returns nil during a local passthrough, which only the frontier endpoint reports.
+func (h *Handler) includedFrontier(r *http.Request) json.RawMessage {
+	if r.Header.Get("Wr-Include") != "frontier" || h.keeper.LocalPassthrough() {
+		return nil
+	}
+	if doc := h.keeper.Frontier(); doc != nil {
+		return doc.Summary()
+	}
+	return nil
+}
+
+func (h *Handler) writePlace(w http.ResponseWriter, r *http.Request, v visit, back string) {
 	view := h.queueStatus(v)
 	h.setStatusHeaders(w, view)
 	respond.JSON(w, http.StatusOK, placeJSON{
@@ -42,6 +57,7 @@ func (h *Handler) writePlace(w http.ResponseWriter, v visit, back string) {
 		InDraw: v.inDraw(), Bound: v.bound(), State: view.Standing,
 		Position: view.Position, WaitS: wholeSeconds(view.Wait), NextPollMs: jitter(view.NextPoll).Milliseconds(),
 		Settled: !v.unsettled(), Settle: h.settleRequirements(&v, back), Slow: v.slow(), Reference: v.reference(),
+		Frontier: h.includedFrontier(r),
 	})
 }
 
@@ -62,7 +78,7 @@ func (h *Handler) serveJoin(w http.ResponseWriter, r *http.Request) {
 		http.Redirect(w, r, h.safeReturn(in.back), http.StatusSeeOther)
 		return
 	}
-	h.writePlace(w, v, in.Return)
+	h.writePlace(w, r, v, in.Return)
 }
 
 // joinQueue returns v with a signed place: the existing place, a new place, or the place granted by an access code.
@@ -233,5 +249,5 @@ func (h *Handler) servePlace(w http.ResponseWriter, r *http.Request) {
 	if v.placeChanged {
 		h.setPlace(w, r, v)
 	}
-	h.writePlace(w, v, r.URL.Query().Get("return"))
+	h.writePlace(w, r, v, r.URL.Query().Get("return"))
 }

@@ -5,6 +5,8 @@ import (
 	"compress/gzip"
 	"crypto/ed25519"
 	"encoding/base64"
+	"encoding/json"
+	"sync"
 
 	"ticketrush/room"
 )
@@ -18,6 +20,25 @@ type Frontier struct {
 	Room       *room.Document
 
 	tag string
+
+	summarize sync.Once
+	summary   []byte
+}
+
+// Summary returns the document without its histograms, which are most of its size, and without its signature. It is
+// enough for a visitor who knows their position. The result is nil if Body is not a JSON object.
+func (f *Frontier) Summary() json.RawMessage {
+	f.summarize.Do(func() {
+		var fields map[string]json.RawMessage
+		if json.Unmarshal(f.Body, &fields) != nil {
+			return
+		}
+		for _, name := range []string{"histogram", "backlog", "signature"} {
+			delete(fields, name)
+		}
+		f.summary, _ = json.Marshal(fields) // the fields are valid JSON
+	})
+	return f.summary
 }
 
 func newFrontier(body []byte, tag string, key ed25519.PublicKey, state *room.Document) (*Frontier, error) {

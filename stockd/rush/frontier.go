@@ -58,6 +58,7 @@ type place struct {
 	NextPollMs int64   `json:"next_poll_ms"`
 	InDraw     bool    `json:"in_draw"`
 	Challenge  string
+	Frontier   *frontier // a summary that replaces the first poll
 	Settle     *struct { // the bot filter's requirement; nil once the place is confirmed
 		WaitS  int64 `json:"wait_s"`
 		Work   json.RawMessage

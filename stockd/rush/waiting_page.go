@@ -97,18 +97,19 @@ func (p *waitingPage) send(ctx context.Context, method, endpoint string, body an
 
 // round runs one polling cycle: it fetches the room's status, acts on it, and returns the delay until the next cycle.
 func (p *waitingPage) round(ctx context.Context) (time.Duration, error) {
-	var rejected error
+	var rejected, err error
 	if p.place == nil {
 		rejected = p.join(ctx, "")
 	}
-	res, err := p.send(ctx, http.MethodGet, "frontier", nil)
-	if p.doc = (frontier{}); err == nil {
-		err = res.decode(&p.doc)
+	if p.place != nil && p.place.Frontier != nil {
+		p.doc, p.place.Frontier = *p.place.Frontier, nil
+	} else {
+		err = p.loadFrontier(ctx)
 	}
 	switch {
 	case err != nil:
 		return 0, err
-	case p.doc.Passthrough || res.header.Get("Wr-Local-Passthrough") == "true":
+	case p.doc.Passthrough:
 		p.inside = true
 		return 0, nil
 	case p.doc.State == "ended":
@@ -137,9 +138,20 @@ func (p *waitingPage) round(ctx context.Context) (time.Duration, error) {
 	return p.followQueue(ctx)
 }
 
+func (p *waitingPage) loadFrontier(ctx context.Context) error {
+	res, err := p.send(ctx, http.MethodGet, "frontier", nil)
+	if p.doc = (frontier{}); err == nil {
+		err = res.decode(&p.doc)
+	}
+	p.doc.Passthrough = p.doc.Passthrough || res.header.Get("Wr-Local-Passthrough") == "true"
+	return err
+}
+
 // followQueue claims a pass if the frontier has reached the fan's place.
 func (p *waitingPage) followQueue(ctx context.Context) (time.Duration, error) {
-	p.pace.add(&p.doc, p.place)
+	if p.doc.Histogram != nil { // a summary has none
+		p.pace.add(&p.doc, p.place)
+	}
 	if err := p.loadReceipt(ctx); err != nil {
 		return 0, err
 	}
@@ -157,7 +169,11 @@ func (p *waitingPage) join(ctx context.Context, work string) error {
 	if work != "" {
 		body["work"] = work
 	}
-	res, err := p.send(ctx, http.MethodPost, "join", body)
+	r := jsonRequest(http.MethodPost, p.world.roomPath("join"), body)
+	if p.place == nil {
+		r.header.Set("Wr-Include", "frontier")
+	}
+	res, err := p.tab.fetch(ctx, r)
 	var joined place
 	if err == nil {
 		err = res.decode(&joined)

@@ -70,16 +70,15 @@ func startBalancer(t *testing.T, policy string, choose func(*http.Request) *edge
 	return b
 }
 
-// beforePolling returns the requests that precede the first periodic poll, which is the second one for the frontier.
+// beforePolling returns the requests that precede the first poll of the frontier.
 func (b *balancer) beforePolling(t *testing.T) (requests []string) {
 	t.Helper()
 	pollUntil(t, "the page polls", func() bool {
 		b.mu.Lock()
 		defer b.mu.Unlock()
 		first := slices.Index(b.requests, "GET frontier")
-		second := slices.Index(b.requests[first+1:], "GET frontier")
-		requests = slices.Clone(b.requests[:first+1+max(second, 0)])
-		return second >= 0
+		requests = slices.Clone(b.requests[:max(first, 0)])
+		return first >= 0
 	})
 	return requests
 }
@@ -93,8 +92,16 @@ func startChromiumForBalancer(t *testing.T) context.Context {
 const showsStyleAndLogo = `getComputedStyle(document.body).display === 'flex' && ` +
 	`document.querySelector('.logo').naturalWidth > 0`
 
-// TestFirstVisitMakesFourRequests defines the requests of an arrival. BenchmarkArrivals in caddymodule sends the same.
-func TestFirstVisitMakesFourRequests(t *testing.T) {
+// recordFirstPoll stores the state that the scripts have shown when they first request the frontier, if any.
+const recordFirstPoll = `{ const real = fetch;
+	window.fetch = (url, options) => {
+		const shown = document.querySelector('#code').textContent && document.body.dataset.state;
+		if (url.endsWith('/frontier')) window.shownBeforePoll ??= shown;
+		return real(url, options);
+	}; }`
+
+// TestFirstVisitMakesThreeRequests defines the requests of an arrival. BenchmarkArrivals in caddymodule sends the same.
+func TestFirstVisitMakesThreeRequests(t *testing.T) {
 	brand := themeDir(t, fstest.MapFS{
 		"static/brand.css": {Data: []byte("/* für alle */\r\n:root {\r\n  --radius: 7px;\r\n}\r\n")},
 		"static/logo.svg": {Data: []byte(`<?xml version="1.0"?>` + "\n" + `<svg xmlns="http://www.w3.org/2000/svg" ` +
@@ -112,10 +119,13 @@ func TestFirstVisitMakesFourRequests(t *testing.T) {
 			e.visitor().enter()
 			front := startBalancer(t, "", func(*http.Request) *edge { return e })
 			ada := newFan(t, chromium, "Ada", 0)
-			ada.do("arrive", chromedp.Navigate(front.url+"/buy/"), visible("#reference"))
-			want := []string{"GET buy", "GET " + bundle, "POST join", "GET frontier"}
+			ada.do("arrive", injectScript(recordFirstPoll), chromedp.Navigate(front.url+"/buy/"), visible("#reference"))
+			want := []string{"GET buy", "GET " + bundle, "POST join"}
 			if got := front.beforePolling(t); !slices.Equal(got, want) {
 				t.Errorf("Chromium sent %q, want %q", got, want)
+			}
+			if shown := eval[string](ada, `shownBeforePoll`); shown != "next" {
+				t.Errorf("before its first poll, the page showed %q, want the state next", shown)
 			}
 			ada.expectText("#heading", c.heading)
 			ada.until("see the styles and the logo", showsStyleAndLogo+" && "+c.look)

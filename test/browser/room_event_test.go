@@ -215,7 +215,8 @@ func TestRoomBeforeTheSale(t *testing.T) {
 		cleo.expectText("#wait", "You’re in")
 		cleo.auditRoomPage("the lobby without JavaScript")
 		// The draw lasts only five seconds, so patch the room's response instead.
-		ada.do("see the draw", patchResponses("/frontier", `doc.state = 'drawing'`), chromedp.Reload())
+		ada.do("see the draw", patchResponses("/join", `delete doc.frontier`),
+			patchResponses("/frontier", `doc.state = 'drawing'`), chromedp.Reload())
 		ada.expectText("#heading", "being drawn")
 		ada.auditRoomPage("the draw")
 	}

@@ -174,7 +174,7 @@ func (rec *recorder) add(r *http.Request) {
 	body, _ := io.ReadAll(r.Body)
 	r.Body = io.NopCloser(bytes.NewReader(body))
 	line := strings.TrimSpace(r.Method + " " + r.URL.RequestURI() + " " + describeBody(body))
-	for _, name := range []string{"Authorization", "Idempotency-Key", "X-Hold-Token", "X-Order-Token"} {
+	for _, name := range []string{"Authorization", "Idempotency-Key", "X-Hold-Token", "X-Order-Token", "Wr-Include"} {
 		if r.Header.Get(name) != "" {
 			line += " +" + name
 		}

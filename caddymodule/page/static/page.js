@@ -48,13 +48,13 @@ function explain(e) {
   return {'admission-revoked': t.revoked, 'room-ended': t.p_ended}[e.kind] || e.body.detail || e.message;
 }
 
-async function ask(method, path, body) {
+async function ask(method, path, body, headers) {
   const stop = AbortSignal.timeout ? AbortSignal.timeout(20_000) : undefined;
   // The browser's own copy is always checked; a shared cache may answer with what it has: its copies are a second old.
   const kind = method === 'GET' ? {'Cache-Control': 'max-age=5'} : {'Content-Type': 'application/json'};
   const answer = await fetch(`${room.base}/${path}`, {
     method, signal: stop, credentials: 'same-origin', cache: method === 'GET' ? 'no-cache' : 'no-store',
-    headers: {Accept: 'application/json', ...kind}, body: body && JSON.stringify(body),
+    headers: {Accept: 'application/json', ...kind, ...headers}, body: body && JSON.stringify(body),
   });
   const text = await answer.text();
   let data = {};
@@ -83,17 +83,18 @@ function nonce() {
   return local(nonceKey, fresh) ?? undefined;
 }
 
-async function join(more, path = 'join') {
+async function join(more, path = 'join', headers) {
   if (key === undefined) key = await deviceKey();
   const sent = given; // once: if the server refuses it, waiting still helps
   given = {};
   if (sent.work) working = false;
-  const answer = await ask('POST', path, {...(key ? {key: key.text} : {nonce: nonce()}), return: room.return, ...sent, ...more});
+  const answer = await ask('POST', path, {...(key ? {key: key.text} : {nonce: nonce()}), return: room.return, ...sent, ...more}, headers);
   if (place && place.tid !== answer.tid) draw.forget();
   // What the owner has stored stays stored, whatever another edge knows of it.
   const sure = place?.in_draw && place.tid === answer.tid;
   place = {...answer, rank: BigInt(answer.rank || 0), in_draw: answer.in_draw || sure};
   if (isOpen()) settle();
+  return answer;
 }
 
 /** Whether the server does not count the place yet: many came from its network, or it needs an account. */
@@ -159,9 +160,10 @@ function note() {
 async function round() {
   // The place first, since it is stamped by its time; a room that gives none any more says so in its document.
   unchecked ||= !place;
-  const refused = place ? null : await join().catch((e) => e);
+  let summary; // the frontier document without its histograms; an older edge sends none
+  const refused = place ? null : await join({}, 'join', {'Wr-Include': 'frontier'}).then((a) => { summary = a.frontier; }, (e) => e);
   if (refused?.kind === 'place-of-another-browser') return elsewhere();
-  doc = await ask('GET', 'frontier');
+  doc = summary ?? await ask('GET', 'frontier');
   clock = doc.now ? Date.parse(doc.now) - Date.now() : 0;
   if (doc.passthrough) return enter();
   if (doc.state === 'ended') return show('ended', 60_000);
@@ -184,7 +186,7 @@ async function round() {
   if (doc.state === 'lobby' || doc.state === 'drawing') return lobby();
   if (!place.rank) await join();
   if (!place.rank) return opening('drawing', doc.opens_at);
-  pace.add(doc, place);
+  if (!summary) pace.add(doc, place);
   const turn = !isOpen() && (place.state === 'admitted' || place.state === 'eligible' || place.rank <= line.frontierOf(doc, place));
   await lot();
   if (doc.state === 'paused' && place.state !== 'admitted') return show('paused', every());
