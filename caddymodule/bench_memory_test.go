@@ -51,14 +51,16 @@ func residentMiB(b *testing.B) float64 {
 	b.Helper()
 	runtime.GC()
 	debug.FreeOSMemory()
-	text, err := os.ReadFile("/proc/self/status")
-	if err != nil {
-		b.Fatal(err)
-	}
-	_, rest, _ := strings.Cut(string(text), "VmRSS:")
+	return residentBytes(b, os.Getpid()) / (1 << 20)
+}
+
+// residentBytes returns the resident memory of a process.
+func residentBytes(b *testing.B, pid int) float64 {
+	b.Helper()
+	_, rest, _ := strings.Cut(read(b, "/proc/"+strconv.Itoa(pid)+"/status"), "VmRSS:")
 	kib, err := strconv.ParseFloat(strings.Fields(rest)[0], 64)
 	if err != nil {
 		b.Fatal(err)
 	}
-	return kib / 1024
+	return kib * 1024
 }

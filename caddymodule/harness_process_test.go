@@ -60,7 +60,7 @@ const processGlobals = `{
 `
 
 // newProcess prepares an edge. Call start to run it.
-func newProcess(t *testing.T) *process {
+func newProcess(t testing.TB) *process {
 	t.Helper()
 	return &process{edge: prepareEdge(t)}
 }
