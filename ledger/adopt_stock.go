@@ -86,11 +86,15 @@ func bySegment(seats []db.LedgerSeat) (groups [][]db.LedgerSeat) {
 	return groups
 }
 
-// seatsOf returns the seat row of each line. For an area unit without a row it returns an available seat at version 0.
+// seatsOf returns the seat row of each line, after writing the rows of units that only a hold lists. For a unit that
+// the ledger has never seen, it returns an available seat at version 0.
 func (a *adoption) seatsOf(ctx context.Context, lines []stock.OrderLine) ([]db.LedgerSeat, error) {
 	ids := make([]int64, len(lines))
 	for i, l := range lines {
 		ids[i] = int64(l.Seat)
+	}
+	if err := a.q.WriteUnitRows(ctx, int32(a.event.ID), ids); err != nil {
+		return nil, err
 	}
 	rows, err := a.q.AdoptionSeats(ctx, a.event.ID, ids)
 	if err != nil {

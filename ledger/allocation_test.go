@@ -90,7 +90,7 @@ func TestReconcileFindsWrongAllocations(t *testing.T) {
 	for _, change := range []string{
 		`seats SET allocation = allocation - $1 WHERE label = 'A-1-00'`,
 		`seats SET allocation = allocation + $1 WHERE label = 'A-1-09'`,
-		`seats SET allocation = allocation - $1 WHERE label = 'floor#1'`,
+		`holds SET unit_types[1] = unit_types[1] - 256 * $1 WHERE units IS NOT NULL`,
 		`area_allocations SET capacity = capacity + $1`,
 		`segments SET kept = kept - $1 WHERE area`,
 		`segments SET added = added + $1, capacity = capacity + $1 WHERE area`,

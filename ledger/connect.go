@@ -70,7 +70,7 @@ func openPool(dsn string, connections int) (*sql.DB, error) {
 // 128 kB, less than a flush uses.
 const laneSettings = `SET plan_cache_mode = force_generic_plan; SET jit = off; SET search_path = ledger;
 	SET enable_seqscan = off; SET enable_bitmapscan = off; SET enable_hashjoin = off; SET enable_mergejoin = off;
-	SELECT octet_length(repeat('x', 8000000))`
+	SET enable_hashagg = off; SELECT octet_length(repeat('x', 8000000))`
 
 // openLane opens a flush connection and prepares its statements. Closing the returned pool closes the connection, even
 // during a call.

@@ -153,7 +153,7 @@ func TestLaneClosedDuringFlush(t *testing.T) {
 		_, err := lane.Flush(f)
 		failed <- err
 	}()
-	b.waitBlocked()
+	b.waitBlocked(1)
 	if err := lane.Close(); err != nil {
 		t.Fatal(err)
 	}
@@ -171,8 +171,8 @@ func TestLaneClosedDuringFlush(t *testing.T) {
 	}
 }
 
-// waitBlocked returns once a flush is waiting for a lock.
-func (b *bench) waitBlocked() {
+// waitBlocked returns once the given number of connections are waiting for a lock.
+func (b *bench) waitBlocked(connections int) {
 	b.t.Helper()
 	ctx, cancel := context.WithTimeout(b.t.Context(), 20*time.Second)
 	defer cancel()
@@ -183,7 +183,7 @@ func (b *bench) waitBlocked() {
 			&n); err != nil {
 			b.t.Fatal(err)
 		}
-		if n > 0 {
+		if n >= connections {
 			return
 		}
 	}

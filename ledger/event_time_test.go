@@ -62,6 +62,7 @@ func TestPostponeShiftsEndTimes(t *testing.T) {
 func TestAreaHasACategory(t *testing.T) {
 	t.Parallel()
 	b := newBench(t, database(t).DSN)
+	b.setFormat(1)
 	b.exec(`UPDATE ledger.segments SET category = NULL`) // as in older schemas
 	_, old := b.hold(unitID(1))
 	b.want(b.flush(old), applied)

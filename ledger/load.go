@@ -1,8 +1,10 @@
 package ledger
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"slices"
 
 	"github.com/google/uuid"
 
@@ -89,24 +91,20 @@ func (l *DB) loadStock(ctx context.Context, segments []owner.StoredSegment) erro
 		return nil
 	}
 	var events, numbers, parts []int32
-	var wide []int64
 	index := make(map[segmentKey]*owner.StoredSegment, len(segments))
 	for i := range segments {
 		s := &segments[i]
 		index[segmentKey{s.Event, s.Segment}] = s
-		events, parts = append(events, int32(s.Event)), append(parts, int32(s.Part))
-		numbers, wide = append(numbers, int32(s.Segment)), append(wide, int64(s.Segment))
+		events, numbers = append(events, int32(s.Event)), append(numbers, int32(s.Segment))
+		parts = append(parts, int32(s.Part))
 	}
-	rows, err := l.SeatsOfSegments(ctx, events, wide)
+	rows, err := l.SeatsOfSegments(ctx, events, convertInts[int64](numbers))
 	if err != nil {
 		return err
 	}
 	for _, r := range rows {
-		seat := seatRow(r)
-		s := index[segmentKey{r.Event, seat.Seat.Segment()}]
-		s.Seats = append(s.Seats, seat)
-		if s.Area {
-			s.NextUnit = max(s.NextUnit, seat.Seat.Index()+1)
+		if s := index[segmentKey{r.Event, r.Seat.Segment()}]; !s.Area || stock.State(r.State) != stock.Available {
+			s.Seats = append(s.Seats, seatRow(r))
 		}
 	}
 	lots, err := l.AreaAllocations(ctx, events, numbers)
@@ -127,11 +125,45 @@ func (l *DB) loadStock(ctx context.Context, segments []owner.StoredSegment) erro
 	for _, r := range holds {
 		s := index[segmentKey{r.LedgerHold.Event, r.LedgerHold.Segment}]
 		s.Holds = append(s.Holds, storedHold(r.LedgerHold))
+		s.Seats = appendListedUnits(s.Seats, &r.LedgerHold)
+	}
+	if err := l.loadNextUnits(ctx, segments, index); err != nil {
+		return err
 	}
 	if err := l.loadQuarantine(ctx, events, index); err != nil {
 		return err
 	}
 	return l.loadOtherHolds(ctx, segments)
+}
+
+// appendListedUnits appends the units that an active hold's row lists because they have no rows of their own.
+func appendListedUnits(seats []stock.SeatRow, h *db.LedgerHold) []stock.SeatRow {
+	for i, unit := range h.Units {
+		seats = append(seats, stock.SeatRow{Seat: stock.SeatID(unit), State: stock.Held, Ver: 1, Hold: h.ID,
+			Generation: h.Generation, Type: int16(h.UnitTypes[i] & 255), Allocation: stock.Allocation(h.UnitTypes[i] >> 8)})
+	}
+	return seats
+}
+
+// loadNextUnits reads the lowest unused unit number of each area segment, and sorts the segment's units.
+func (l *DB) loadNextUnits(ctx context.Context, segments []owner.StoredSegment,
+	index map[segmentKey]*owner.StoredSegment) error {
+	var events []int32
+	var numbers []int64
+	for i := range segments {
+		if s := &segments[i]; s.Area {
+			events, numbers = append(events, int32(s.Event)), append(numbers, int64(s.Segment))
+			slices.SortFunc(s.Seats, func(a, b stock.SeatRow) int { return cmp.Compare(a.Seat, b.Seat) })
+		}
+	}
+	if len(events) == 0 {
+		return nil
+	}
+	units, err := l.LastUnits(ctx, events, numbers)
+	for _, u := range units {
+		index[segmentKey{u.Event, u.Seat.Segment()}].NextUnit = u.Seat.Index() + 1
+	}
+	return err
 }
 
 // loadOtherHolds reads the ended holds of sold seats, and multi-segment holds. Seats refer to these holds, but they are

@@ -30,8 +30,9 @@ var (
 	ErrNoRights = errors.New("the database user may not migrate the ledger")
 )
 
-// Migrate upgrades the database at dsn to the newest schema and returns the steps that it applied. Concurrent calls are
-// serialized, and a failed call can be retried. Errors: ErrNewerSchema, ErrNoRights, ErrUnavailable.
+// Migrate upgrades the database at dsn to the newest schema and returns the steps that it applied. A new ledger gets
+// the newest format level, and an existing one keeps its level; see Finalize. Concurrent calls are serialized, and a
+// failed call can be retried. Errors: ErrNewerSchema, ErrNoRights, ErrUnavailable.
 func Migrate(ctx context.Context, dsn string) ([]Migration, error) {
 	db, err := openPool(dsn, 2)
 	if err != nil {
@@ -64,7 +65,10 @@ func Migrate(ctx context.Context, dsn string) ([]Migration, error) {
 	if _, err := db.ExecContext(ctx, "SELECT ledger.disputes_backfill(now())"); err != nil {
 		return done, migrationError(err)
 	}
-	return done, nil
+	if len(results) > 0 && results[0].Source.Version == 1 { // this call has created the ledger
+		_, err = raiseFormat(ctx, db)
+	}
+	return done, err
 }
 
 // MigrationsPending returns the steps that Migrate would apply, in order, without writing. It returns the same errors

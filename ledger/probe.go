@@ -31,7 +31,8 @@ func (l *DB) Probe(run uuid.UUID) Probe {
 // OpenSession opens a session that expires after ttl.
 func (p Probe) OpenSession(ctx context.Context, node, apiAddr, internalAddr string,
 	ttl time.Duration) (witness.Session, error) {
-	id, err := p.queries.SessionOpen(ctx, node, apiAddr, internalAddr, p.run, ttl.Milliseconds())
+	id, err := p.queries.SessionOpen(ctx, db.SessionOpenParams{Node: node, APIAddr: apiAddr, InternalAddr: internalAddr,
+		Run: p.run, FormatLevel: FormatLevel, TtlMs: ttl.Milliseconds()})
 	return witness.Session{ID: id, Run: p.run.UUID}, err
 }
 

@@ -323,12 +323,15 @@ transfers              ----     RI--     R---     R---     R---
 v_clearing             ----     R---     R---     R---     R---
 v_clearing_accounts    ----     R---     R---     R---     R---
 v_invoice_breaks       ----     R---     R---     R---     R---
+v_listed_units         R---     R---     R---     R---     R---
 v_order_money          ----     R---     R---     R---     R---
 v_organisers           ----     R---     R---     R---     R---
 v_refunds_elsewhere    ----     R---     R---     R---     R---
 v_refunds_unpaid       ----     R---     R---     R---     R---
 v_sales_postings       ----     R---     R---     R---     R---
+v_seat_by_id           R---     R---     R---     R---     R---
 v_seat_order_breaks    ----     R---     R---     R---     R---
+v_seats                R---     R---     R---     R---     R---
 v_settlement_awaited   ----     R---     R---     R---     R---
 v_settlement_breaks    ----     R---     R---     R---     R---
 v_stock                ----     R---     R---     R---     R---

@@ -74,7 +74,7 @@ func TestRoomAppendDuringAClaim(t *testing.T) {
 	}
 	outcome := make(chan error)
 	go func() { outcome <- b.lane.Append(b.owner, b.next()) }()
-	b.waitBlocked()
+	b.waitBlocked(1)
 	if err := tx.Commit(); err != nil {
 		t.Fatal(err)
 	}
@@ -130,7 +130,7 @@ func TestRoomLaneClosedDuringAppend(t *testing.T) {
 	}
 	batch, lane, outcome := b.next(), b.lane, make(chan error)
 	go func() { outcome <- lane.Append(b.owner, batch) }()
-	b.waitBlocked()
+	b.waitBlocked(1)
 	if err := lane.Close(); err != nil {
 		t.Fatal(err)
 	}

@@ -32,6 +32,9 @@ SELECT a.allocation FROM ledger.area_allocations a
  WHERE a.event = sqlc.arg(event) AND a.segment = sqlc.arg(segment) AND a.capacity - a.taken >= sqlc.arg(units)::int
  ORDER BY a.allocation LIMIT 1;
 
+-- name: WriteUnitRows :exec
+SELECT ledger.write_unit_rows(sqlc.arg(event)::int, sqlc.arg(seats)::bigint[]);
+
 -- name: AdoptionSeats :many
 SELECT * FROM ledger.seats WHERE event = sqlc.arg(event) AND seat = ANY (sqlc.arg(seats)::bigint[]) ORDER BY seat;
 

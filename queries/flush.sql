@@ -26,8 +26,9 @@ INSERT INTO ledger.flush_conflicts(batch, reason, work) VALUES (sqlc.arg(batch),
 -- The lock makes a retry time out behind an attempt that still waits for a synchronous standby, so that a node has at
 -- most one waiting backend.
 -- name: SessionOpen :one
-INSERT INTO ledger.sess(node, api_addr, internal_addr, run, allots, backend_pid, expires_at)
-SELECT sqlc.arg(node)::text, sqlc.arg(api_addr), sqlc.arg(internal_addr), sqlc.narg(run), true, pg_backend_pid(),
+INSERT INTO ledger.sess(node, api_addr, internal_addr, run, allots, format_level, backend_pid, expires_at)
+SELECT sqlc.arg(node)::text, sqlc.arg(api_addr), sqlc.arg(internal_addr), sqlc.narg(run), true,
+       sqlc.arg(format_level), pg_backend_pid(),
        clock_timestamp() + sqlc.arg(ttl_ms)::bigint * interval '1 millisecond'
   FROM pg_advisory_xact_lock(hashtext('ledger.sess'), hashtext(sqlc.arg(node)::text))
 RETURNING id;

@@ -9,7 +9,7 @@ SELECT o.id, o.event, o.hold, o.state, o.ver, o.attempt, o.buyer_ref, o.total, o
 -- would scan all seats of the event.
 -- name: OrderLines :many
 SELECT l.seat, l.type, l.face, l.fee, l.tax, l.refund, s.label, s.category
-  FROM ledger.order_lines l, LATERAL (SELECT x.label, x.category FROM ledger.seats x
+  FROM ledger.order_lines l, LATERAL (SELECT x.label, x.category FROM ledger.v_seat_by_id x
       WHERE x.event = sqlc.arg(event) AND x.seat = l.seat OFFSET 0) s
  WHERE l.order_id = sqlc.arg(id) ORDER BY l.seat;
 

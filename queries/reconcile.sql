@@ -8,7 +8,7 @@ WITH counted AS (
            count(*) FILTER (WHERE s.state = ledger.seat_state('held')) AS held,
            count(*) FILTER (WHERE s.state = ledger.seat_state('paying')) AS paying,
            count(*) FILTER (WHERE s.state = ledger.seat_state('sold')) AS sold
-      FROM ledger.seats s WHERE @event::int = 0 OR s.event = @event GROUP BY s.event, s.segment)
+      FROM ledger.v_seats s WHERE @event::int = 0 OR s.event = @event GROUP BY s.event, s.segment)
 SELECT g.event, g.segment, g.area, g.capacity, g.held, g.paying, g.sold,
        coalesce(c.seats, 0)::bigint AS seats_total, coalesce(c.available, 0)::bigint AS seats_available,
            coalesce(c.held, 0)::bigint AS seats_held,
@@ -44,7 +44,7 @@ WITH kept AS (
     SELECT s.hold, s.event, s.segment,
         count(*) FILTER (WHERE s.state IN (ledger.seat_state('held'), ledger.seat_state('paying'))) AS kept,
         count(*) FILTER (WHERE s.state = ledger.seat_state('sold')) AS sold
-      FROM ledger.seats s
+      FROM ledger.v_seats s
      WHERE s.hold IS NOT NULL AND (@event::int = 0 OR s.event = @event)
          AND NOT EXISTS (SELECT 1 FROM ledger.holds w WHERE w.id = s.hold AND w.segment = 0)
      GROUP BY s.hold, s.event, s.segment),
@@ -137,7 +137,7 @@ WITH documents AS (
              AND ledger.dimension('document') = ANY (h.quota_dims) AND (@event::int = 0 OR h.event = @event)) k
      WHERE k.dimension = ledger.dimension('document'))
 SELECT h.id, h.event, s.seat, count(d.id) AS documents
-  FROM ledger.holds h JOIN ledger.seats s ON s.event = h.event AND s.hold = h.id LEFT
+  FROM ledger.holds h JOIN ledger.v_seats s ON s.event = h.event AND s.hold = h.id LEFT
       JOIN documents d ON d.id = h.id AND d.seat = s.seat
  WHERE h.state IN (ledger.hold_state('held'), ledger.hold_state('ended'))
      AND ledger.dimension('document') = ANY (h.quota_dims) AND s.state <> ledger.seat_state('available')
@@ -190,10 +190,15 @@ SELECT coalesce(string_agg(int4send(s.event) || int8send(s.seat) || int2send(s.s
        || coalesce(uuid_send(s.hold), '\x00000000000000000000000000000000'::bytea)
            || coalesce(uuid_send(s.order_id), '\x00000000000000000000000000000000'::bytea), ''::bytea),
            ''::bytea)::bytea AS seats
-  FROM ledger.segments g JOIN ledger.seats s ON s.event = g.event AND s.seat >= g.segment::bigint << 24
-      AND s.seat < (g.segment + 1)::bigint << 24
- WHERE g.part BETWEEN @first_part::int AND @last_part::int AND (@event::int = 0 OR g.event = @event)
-     AND (s.ver > 0 OR s.state <> ledger.seat_state('available'));
+  FROM ledger.segments g, LATERAL (SELECT x.event, x.seat, x.state, x.ver, x.attempt, x.hold, x.order_id
+          FROM ledger.v_seats x
+         WHERE x.event = g.event AND x.segment = g.segment AND x.seat >= g.segment::bigint << 24
+           AND x.seat < (g.segment + 1)::bigint << 24 AND (x.ver > 0 OR x.state <> ledger.seat_state('available'))
+        OFFSET 0) s
+ WHERE g.part BETWEEN @first_part::int AND @last_part::int AND (@event::int = 0 OR g.event = @event);
+
+-- name: AreasOfParts :many
+SELECT g.event, g.segment FROM ledger.segments g WHERE g.area AND g.part BETWEEN @first_part::int AND @last_part::int;
 
 -- name: SalePage :one
 SELECT coalesce(string_agg(int4send(x.event) || int8send(x.seat) || int4send(x.sold_ver) || int4send(x.part)
@@ -206,7 +211,7 @@ SELECT coalesce(string_agg(int4send(x.event) || int8send(x.seat) || int4send(x.s
 -- name: StockRows :one
 SELECT (SELECT count(*) FROM ledger.seat_movements m WHERE @event::int = 0 OR m.event = @event)::bigint AS movements,
     (SELECT count(*) FROM ledger.flush_batches)::bigint AS batches,
-       (SELECT count(*) FROM ledger.seats s WHERE (s.ver > 0 OR s.state <> ledger.seat_state('available'))
+       (SELECT count(*) FROM ledger.v_seats s WHERE (s.ver > 0 OR s.state <> ledger.seat_state('available'))
            AND (@event::int = 0 OR s.event = @event))::bigint AS seats,
        (SELECT count(*) FROM ledger.sales x WHERE @event::int = 0 OR x.event = @event)::bigint AS sales;
 
@@ -314,7 +319,7 @@ sums AS (
     UNION ALL SELECT a.event, a.segment, 0, a.taken - a.capacity, 0 FROM ledger.area_allocations a
     UNION ALL SELECT x.event, x.segment, x.target, -x.n, 0 FROM ledger.move_steps x WHERE x.target <> 0
     UNION ALL SELECT x.event, x.segment, x.source, x.n, 0 FROM ledger.move_steps x WHERE x.source <> 0
-    UNION ALL SELECT s.event, s.segment, s.allocation, 0, -1 FROM ledger.seats s
+    UNION ALL SELECT s.event, s.segment, s.allocation, 0, -1 FROM ledger.v_seats s
                WHERE s.event = ANY (ARRAY(SELECT DISTINCT a.event FROM ledger.allocations a
                                            WHERE @event::int = 0 OR a.event = @event))
                  AND s.allocation > 0 AND s.state <> ledger.seat_state('available'))

@@ -117,7 +117,7 @@ SELECT t.category FROM ledger.price_tiers t
                           jsonb_populate_recordset(NULL::ledger.price_tiers, f.prices) r
                     WHERE f.event = s.event AND r.category = s.category AND r.type = l.type
                     ORDER BY f.terms DESC LIMIT 1))
-             FROM ledger.seats s
+             FROM ledger.v_seat_by_id s
              LEFT JOIN ledger.price_tiers x ON x.event = s.event AND x.category = s.category AND x.type = l.type
             WHERE s.event = o.event AND s.seat = l.seat))) AS paid
       FROM ledger.orders o JOIN ledger.order_lines l ON l.order_id = o.id WHERE o.id = sqlc.arg(order_id)
@@ -155,8 +155,8 @@ SELECT ledger.refund_settled(sqlc.arg(provider)::text, sqlc.arg(provider_ref)::t
 
 -- name: SeatsLeft :many
 SELECT l.seat, s.label, (l.face + l.fee + l.tax)::bigint AS price
-  FROM ledger.order_lines l JOIN ledger.orders o ON o.id = l.order_id
-      JOIN ledger.seats s ON s.event = o.event AND s.seat = l.seat
+  FROM ledger.order_lines l JOIN ledger.orders o ON o.id = l.order_id,
+      LATERAL (SELECT x.label FROM ledger.v_seat_by_id x WHERE x.event = o.event AND x.seat = l.seat OFFSET 0) s
       WHERE l.order_id = sqlc.arg(order_id) AND l.refund IS NULL ORDER BY l.seat;
 
 -- name: RefundAssign :one

@@ -10,7 +10,7 @@ SELECT s.allocation, 0::int AS area, s.category,
        count(*) FILTER (WHERE s.state = ledger.seat_state('sold'))::bigint AS sold,
        coalesce(sum((SELECT x.price FROM ledger.sales x WHERE x.event = s.event AND x.seat = s.seat
            AND x.ended_seq IS NULL)) FILTER (WHERE s.state = ledger.seat_state('sold')), 0)::bigint AS amount
-  FROM ledger.seats s WHERE s.event = sqlc.arg(event) GROUP BY 1, 3
+  FROM ledger.v_seats s WHERE s.event = sqlc.arg(event) GROUP BY 1, 3
  UNION ALL
 SELECT 0::smallint, g.segment, 0::smallint,
        g.capacity + ledger.arriving(g.area, g.event, g.segment) - g.held - g.paying - g.sold - g.kept, 0, 0, 0, 0

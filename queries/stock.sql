@@ -16,13 +16,20 @@ SELECT g.event, g.segment, g.part, g.area, g.home, g.capacity, g.held, g.paying,
   FROM ledger.segments g JOIN ledger.part p ON p.part = g.part
  WHERE g.event = @event AND g.segment = ANY(@segments::int[]) ORDER BY g.segment;
 
--- Returns the seats that have ever changed; the others are as in the chart. Freed units of an area are included,
--- because their numbers are never reused.
+-- Returns the seats that have ever changed; the others are as in the chart. It omits units that a hold's row lists.
 -- name: SeatsOfSegments :many
 SELECT s.event, s.seat, s.state, s.ver, s.type, s.hold, s.generation, s.order_id, s.attempt, s.allocation
   FROM (SELECT unnest(@events::int[]) AS event, unnest(@segments::bigint[]) AS segment) w
   JOIN ledger.seats s ON s.event = w.event AND s.seat >= w.segment << 24 AND s.seat < (w.segment + 1) << 24
  WHERE s.ver > 0 ORDER BY s.event, s.seat;
+
+-- Returns the highest unit that each area segment has issued. Only the journal has all units.
+-- name: LastUnits :many
+SELECT m.event, m.seat
+  FROM (SELECT unnest(@events::int[]) AS event, unnest(@segments::bigint[]) AS segment) w,
+       LATERAL (SELECT x.event, x.seat FROM ledger.seat_movements x
+                 WHERE x.event = w.event AND x.seat >= w.segment << 24 AND x.seat < (w.segment + 1) << 24
+                 ORDER BY x.seat DESC LIMIT 1) m;
 
 -- name: HoldsOfSegments :many
 SELECT sqlc.embed(h)
@@ -45,15 +52,24 @@ SELECT sqlc.embed(h) FROM ledger.holds h WHERE h.id = ANY(@ids::uuid[]) AND h.se
 SELECT sqlc.embed(h) FROM ledger.holds h WHERE h.id = @id;
 
 -- name: SeatsOfHold :many
-SELECT event, seat, label, category, state, ver, type, order_id, attempt FROM ledger.seats
- WHERE event = @event AND seat BETWEEN @low AND @high AND hold = @hold ORDER BY seat;
+SELECT s.seat, s.label, s.category, s.state, s.type FROM ledger.seats s
+ WHERE s.event = @event AND s.seat BETWEEN @low AND @high AND s.hold = @hold
+ UNION ALL
+SELECT u.seat, u.label, u.category, u.state, u.type FROM ledger.v_listed_units u
+ WHERE u.origin = @hold AND u.state = ledger.seat_state('held')
+ ORDER BY 1;
 
--- A request on a multi-segment hold's row belongs to no batch, so its outcome is stored with the key.
+-- A request on a multi-segment hold's row belongs to no batch, so its outcome is stored with the key. A key in a hold's
+-- row belongs to the request that created the hold.
 -- name: IdempotencyGet :one
 SELECT i.fingerprint, i.kind, i.hold, i.order_id, i.refused, i.row_no,
     coalesce(b.outcomes, int2send(i.outcome))::bytea AS outcomes
   FROM ledger.idempotency i LEFT JOIN ledger.flush_batches b ON b.part = i.part AND b.seq = i.seq AND i.seq > 0
- WHERE i.scope = @scope AND i.key = @key;
+ WHERE i.scope = @scope AND i.key = @key
+ UNION ALL
+SELECT h.request_fingerprint, ledger.kind('hold'), h.id, NULL, ledger.refusal('none'), 0,
+    int2send(ledger.outcome('applied'))
+  FROM ledger.holds h WHERE h.request_key = @key AND h.request_scope = @scope;
 
 -- name: SettingsOfServer :one
 SELECT current_setting('fsync') AS fsync, current_setting('synchronous_commit') AS synchronous_commit,

@@ -176,12 +176,13 @@ INSERT INTO ledger.invoice_series(series, issuer) VALUES (sqlc.arg(series), sqlc
 -- Compares tickets presented by their holders with the ledger's ticket and seat rows.
 -- name: TicketsOutside :many
 SELECT w.n::int AS n, (t.id IS NOT NULL)::boolean AS found,
-    coalesce(t.seat = w.seat AND t.event = e.id, false)::boolean AS same, t.voided_at, e.slug, s.label, s.state, s.hold,
-    s.order_id
+    coalesce(t.seat = w.seat AND t.event = e.id, false)::boolean AS same, t.voided_at, e.slug,
+    coalesce(s.label, '')::text AS label, coalesce(s.state, 0)::smallint AS state, s.hold, s.order_id
   FROM (SELECT unnest(sqlc.arg(tickets)::uuid[]) AS ticket, unnest(sqlc.arg(events)::uuid[]) AS event,
       unnest(sqlc.arg(seats)::bigint[]) AS seat,
                generate_series(1, cardinality(sqlc.arg(tickets)::uuid[])) AS n) w
   LEFT JOIN ledger.tickets t ON t.id = w.ticket
   LEFT JOIN ledger.events e ON e.uid = w.event
-  LEFT JOIN ledger.seats s ON s.event = e.id AND s.seat = w.seat
+  LEFT JOIN LATERAL (SELECT x.label, x.state, x.hold, x.order_id FROM ledger.v_seat_by_id x
+      WHERE x.event = e.id AND x.seat = w.seat OFFSET 0) s ON true
  ORDER BY w.n;

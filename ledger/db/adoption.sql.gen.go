@@ -600,3 +600,12 @@ func (q *Queries) SeatAdoptedForOther(ctx context.Context, event stock.EventID, 
 	err := row.Scan(&column_1)
 	return column_1, err
 }
+
+const WriteUnitRows = `-- name: WriteUnitRows :exec
+SELECT ledger.write_unit_rows($1::int, $2::bigint[])
+`
+
+func (q *Queries) WriteUnitRows(ctx context.Context, event int32, seats []int64) error {
+	_, err := q.db.ExecContext(ctx, WriteUnitRows, event, pq.Array(seats))
+	return err
+}

@@ -119,7 +119,7 @@ func (q *Queries) EventNextVersion(ctx context.Context, id stock.EventID) error 
 const LateAllocations = `-- name: LateAllocations :one
 SELECT coalesce(bit_or(1::bigint << s.allocation), 0)::bigint
   FROM ledger.orders o JOIN ledger.order_lines l ON l.order_id = o.id,
-       LATERAL (SELECT x.allocation FROM ledger.seats x WHERE x.event = o.event AND x.seat = l.seat OFFSET 0) s
+       LATERAL (SELECT x.allocation FROM ledger.v_seat_by_id x WHERE x.event = o.event AND x.seat = l.seat OFFSET 0) s
  WHERE o.id = $1 AND s.allocation > 0 AND NOT EXISTS (SELECT 1 FROM ledger.seat_movements m
        WHERE m.event = o.event AND m.seat = l.seat AND m.kind = ledger.kind('allot') AND m.occurred_at > o.created_at)
 `
@@ -417,9 +417,9 @@ const StockOfSegments = `-- name: StockOfSegments :many
 SELECT g.segment, g.area, (g.capacity + ledger.arriving(g.area, g.event, g.segment))::int AS capacity,
        g.held, g.paying, g.sold, a.lots::int[] AS lots,
        (SELECT coalesce(string_agg(int2send((s.allocation << 8) + s.state), ''::bytea ORDER BY s.seat), ''::bytea)
-          FROM ledger.seats s
+          FROM ledger.v_seats s
          WHERE $1::boolean AND (NOT g.area OR cardinality(a.lots) > 0) AND s.event = g.event
-           AND s.seat >= g.segment::bigint << 24 AND s.seat < (g.segment + 1)::bigint << 24
+           AND s.segment = g.segment AND s.seat >= g.segment::bigint << 24 AND s.seat < (g.segment + 1)::bigint << 24
            AND (NOT g.area OR s.allocation > 0 AND s.state <> ledger.seat_state('available')))::bytea AS seats
   FROM ledger.segments g,
        LATERAL (SELECT ARRAY(SELECT unnest(ARRAY[x.allocation, x.capacity]) FROM ledger.area_allocations x

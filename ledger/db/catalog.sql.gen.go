@@ -782,7 +782,7 @@ SELECT (CASE WHEN g.area THEN g.segment ELSE 0 END)::int AS area, s.category, s.
     count(*) FILTER (WHERE s.state = ledger.seat_state('paying'))::bigint AS paying,
     count(*) FILTER (WHERE s.state = ledger.seat_state('sold'))::bigint AS sold,
        coalesce(sum(x.price), 0)::bigint AS amount
-  FROM ledger.seats s JOIN ledger.segments g ON g.event = s.event AND g.segment = s.segment
+  FROM ledger.v_seats s JOIN ledger.segments g ON g.event = s.event AND g.segment = s.segment
   LEFT JOIN ledger.sales x ON x.event = s.event AND x.seat = s.seat AND x.ended_seq IS NULL
  WHERE s.event = $1 AND s.state <> ledger.seat_state('available') GROUP BY 1, 2, 3 ORDER BY 1, 2, 3
 `

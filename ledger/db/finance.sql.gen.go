@@ -738,9 +738,9 @@ SELECT m.occurred_at::text AS at, s.label AS seat, m.seat_ver::text AS version,
        (ARRAY['hold', 'extend', 'pin', 'unpin', 'release', 'expire', 'sell', 'refund', 'grant out', 'grant in', 'order',
            'note', 'leg', 'unleg', 'allot'])[m.kind] AS kind, m.part::text AS partition, m.seq::text AS batch
   FROM ledger.orders o JOIN ledger.order_lines l ON l.order_id = o.id
-      JOIN ledger.seat_movements m ON m.event = o.event AND m.seat = l.seat AND (m.order_id = o.id OR m.hold = o.hold)
-  JOIN ledger.seats s ON s.event = o.event AND s.seat = l.seat WHERE o.id = $1
-      ORDER BY m.occurred_at, m.seat, m.seat_ver LIMIT 200
+      JOIN ledger.seat_movements m ON m.event = o.event AND m.seat = l.seat AND (m.order_id = o.id OR m.hold = o.hold),
+       LATERAL (SELECT x.label FROM ledger.v_seat_by_id x WHERE x.event = o.event AND x.seat = l.seat OFFSET 0) s
+ WHERE o.id = $1 ORDER BY m.occurred_at, m.seat, m.seat_ver LIMIT 200
 `
 
 type DetailMovementsRow struct {
@@ -946,8 +946,10 @@ SELECT s.label AS seat, (ARRAY['available', 'held', 'paying', 'sold'])[s.state +
            coalesce(l.refund::text, '') AS ended_by,
        coalesce((SELECT string_agg(CASE WHEN t.voided_at IS NULL THEN 'valid' ELSE t.void_reason END, ', '
            ORDER BY t.issued_at) FROM ledger.tickets t WHERE t.order_id = o.id AND t.seat = l.seat), '') AS tickets
-  FROM ledger.orders o JOIN ledger.order_lines l ON l.order_id = o.id
-      JOIN ledger.seats s ON s.event = o.event AND s.seat = l.seat WHERE o.id = $1 ORDER BY l.seat
+  FROM ledger.orders o JOIN ledger.order_lines l ON l.order_id = o.id,
+       LATERAL (SELECT x.label, x.state, x.order_id FROM ledger.v_seat_by_id x
+           WHERE x.event = o.event AND x.seat = l.seat OFFSET 0) s
+ WHERE o.id = $1 ORDER BY l.seat
 `
 
 type DetailSeatsRow struct {
@@ -1273,11 +1275,13 @@ func (q *Queries) ExportInvoices(ctx context.Context, firstDay time.Time, lastDa
 }
 
 const ExportMovements = `-- name: ExportMovements :many
-SELECT m.part::text, m.seq::text, m.row_no::text, e.slug, m.seat::text, s.label, m.seat_ver::text, m.kind::text,
+SELECT m.part::text, m.seq::text, m.row_no::text, e.slug, m.seat::text,
+    coalesce(s.label, g.name || '#' || (m.seat & 16777215))::text AS label, m.seat_ver::text, m.kind::text,
     m.from_state::text, m.to_state::text, m.hold::text, m.order_id::text, m.attempt::text,
        e.currency, m.price::text, m.occurred_at::text, m.recorded_at::text
   FROM ledger.seat_movements m JOIN ledger.events e ON e.id = m.event LEFT
       JOIN ledger.seats s ON s.event = m.event AND s.seat = m.seat
+  LEFT JOIN ledger.segments g ON g.event = m.event AND g.segment = m.seat >> 24
  WHERE m.occurred_at >= (SELECT ledger.business_day_end($1::date - 1))
      AND m.occurred_at < (SELECT ledger.business_day_end($2::date))
      AND ($3::int = 0 OR m.event = $3::int)
@@ -1291,7 +1295,7 @@ type ExportMovementsRow struct {
 	MRowNo      string
 	Slug        string
 	MSeat       string
-	Label       sql.NullString
+	Label       string
 	MSeatVer    string
 	MKind       string
 	MFromState  string

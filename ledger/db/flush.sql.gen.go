@@ -391,22 +391,33 @@ func (q *Queries) SessionNumberJump(ctx context.Context, jump int64) (int64, err
 }
 
 const SessionOpen = `-- name: SessionOpen :one
-INSERT INTO ledger.sess(node, api_addr, internal_addr, run, allots, backend_pid, expires_at)
-SELECT $1::text, $2, $3, $4, true, pg_backend_pid(),
-       clock_timestamp() + $5::bigint * interval '1 millisecond'
+INSERT INTO ledger.sess(node, api_addr, internal_addr, run, allots, format_level, backend_pid, expires_at)
+SELECT $1::text, $2, $3, $4, true,
+       $5, pg_backend_pid(),
+       clock_timestamp() + $6::bigint * interval '1 millisecond'
   FROM pg_advisory_xact_lock(hashtext('ledger.sess'), hashtext($1::text))
 RETURNING id
 `
 
+type SessionOpenParams struct {
+	Node         string
+	APIAddr      string
+	InternalAddr string
+	Run          uuid.NullUUID
+	FormatLevel  int32
+	TtlMs        int64
+}
+
 // The lock makes a retry time out behind an attempt that still waits for a synchronous standby, so that a node has at
 // most one waiting backend.
-func (q *Queries) SessionOpen(ctx context.Context, node string, aPIAddr string, internalAddr string, run uuid.NullUUID, ttlMs int64) (int64, error) {
+func (q *Queries) SessionOpen(ctx context.Context, arg SessionOpenParams) (int64, error) {
 	row := q.db.QueryRowContext(ctx, SessionOpen,
-		node,
-		aPIAddr,
-		internalAddr,
-		run,
-		ttlMs,
+		arg.Node,
+		arg.APIAddr,
+		arg.InternalAddr,
+		arg.Run,
+		arg.FormatLevel,
+		arg.TtlMs,
 	)
 	var id int64
 	err := row.Scan(&id)

@@ -28,25 +28,30 @@ type LedgerFormerTerm struct {
 }
 
 type LedgerHold struct {
-	ID           uuid.UUID
-	Event        stock.EventID
-	Segment      stock.SegmentNo
-	Part         int32
-	State        int16
-	Try          int32
-	Legs         []int32
-	DecidedAt    sql.NullTime
-	Generation   int32
-	Quantity     int32
-	QuotaDims    []int32
-	QuotaKeys    []uuid.UUID
-	QuotaLimits  []int32
-	QuotaSeats   []int64
-	Deadline     time.Time
-	MaxExpiresAt time.Time
-	RemainingMs  sql.NullInt64
-	OrderID      uuid.NullUUID
-	Attempt      int32
+	ID                 uuid.UUID
+	Event              stock.EventID
+	Segment            stock.SegmentNo
+	Part               int32
+	State              int16
+	Try                int32
+	Legs               []int32
+	DecidedAt          sql.NullTime
+	Generation         int32
+	Quantity           int32
+	QuotaDims          []int32
+	QuotaKeys          []uuid.UUID
+	QuotaLimits        []int32
+	QuotaSeats         []int64
+	Deadline           time.Time
+	MaxExpiresAt       time.Time
+	RemainingMs        sql.NullInt64
+	OrderID            uuid.NullUUID
+	Attempt            int32
+	RequestScope       uuid.NullUUID
+	RequestKey         uuid.NullUUID
+	RequestFingerprint uuid.NullUUID
+	Units              []int64
+	UnitTypes          []int32
 }
 
 type LedgerLatePayment struct {

@@ -149,7 +149,7 @@ func (q *Queries) OrderGet(ctx context.Context, id uuid.UUID) (OrderGetRow, erro
 
 const OrderLines = `-- name: OrderLines :many
 SELECT l.seat, l.type, l.face, l.fee, l.tax, l.refund, s.label, s.category
-  FROM ledger.order_lines l, LATERAL (SELECT x.label, x.category FROM ledger.seats x
+  FROM ledger.order_lines l, LATERAL (SELECT x.label, x.category FROM ledger.v_seat_by_id x
       WHERE x.event = $1 AND x.seat = l.seat OFFSET 0) s
  WHERE l.order_id = $2 ORDER BY l.seat
 `

@@ -13,6 +13,38 @@ import (
 	"ticketrush/stockd/stock"
 )
 
+const AreasOfParts = `-- name: AreasOfParts :many
+SELECT g.event, g.segment FROM ledger.segments g WHERE g.area AND g.part BETWEEN $1::int AND $2::int
+`
+
+type AreasOfPartsRow struct {
+	Event   stock.EventID
+	Segment stock.SegmentNo
+}
+
+func (q *Queries) AreasOfParts(ctx context.Context, firstPart int32, lastPart int32) ([]AreasOfPartsRow, error) {
+	rows, err := q.db.QueryContext(ctx, AreasOfParts, firstPart, lastPart)
+	if err != nil {
+		return nil, err
+	}
+	defer rows.Close()
+	items := []AreasOfPartsRow{}
+	for rows.Next() {
+		var i AreasOfPartsRow
+		if err := rows.Scan(&i.Event, &i.Segment); err != nil {
+			return nil, err
+		}
+		items = append(items, i)
+	}
+	if err := rows.Close(); err != nil {
+		return nil, err
+	}
+	if err := rows.Err(); err != nil {
+		return nil, err
+	}
+	return items, nil
+}
+
 const BatchPage = `-- name: BatchPage :many
 SELECT b.part, b.seq, b.epoch, b.batch, b.digest, b.outcomes, b.prev_hash, b.hash FROM ledger.flush_batches b
  WHERE (b.part, b.seq) > ($1::int, $2::bigint) AND b.part <= $3::int
@@ -169,7 +201,7 @@ sums AS (
     UNION ALL SELECT a.event, a.segment, 0, a.taken - a.capacity, 0 FROM ledger.area_allocations a
     UNION ALL SELECT x.event, x.segment, x.target, -x.n, 0 FROM ledger.move_steps x WHERE x.target <> 0
     UNION ALL SELECT x.event, x.segment, x.source, x.n, 0 FROM ledger.move_steps x WHERE x.source <> 0
-    UNION ALL SELECT s.event, s.segment, s.allocation, 0, -1 FROM ledger.seats s
+    UNION ALL SELECT s.event, s.segment, s.allocation, 0, -1 FROM ledger.v_seats s
                WHERE s.event = ANY (ARRAY(SELECT DISTINCT a.event FROM ledger.allocations a
                                            WHERE $2::int = 0 OR a.event = $2))
                  AND s.allocation > 0 AND s.state <> ledger.seat_state('available'))
@@ -276,7 +308,7 @@ WITH documents AS (
              AND ledger.dimension('document') = ANY (h.quota_dims) AND ($1::int = 0 OR h.event = $1)) k
      WHERE k.dimension = ledger.dimension('document'))
 SELECT h.id, h.event, s.seat, count(d.id) AS documents
-  FROM ledger.holds h JOIN ledger.seats s ON s.event = h.event AND s.hold = h.id LEFT
+  FROM ledger.holds h JOIN ledger.v_seats s ON s.event = h.event AND s.hold = h.id LEFT
       JOIN documents d ON d.id = h.id AND d.seat = s.seat
  WHERE h.state IN (ledger.hold_state('held'), ledger.hold_state('ended'))
      AND ledger.dimension('document') = ANY (h.quota_dims) AND s.state <> ledger.seat_state('available')
@@ -443,7 +475,7 @@ WITH kept AS (
     SELECT s.hold, s.event, s.segment,
         count(*) FILTER (WHERE s.state IN (ledger.seat_state('held'), ledger.seat_state('paying'))) AS kept,
         count(*) FILTER (WHERE s.state = ledger.seat_state('sold')) AS sold
-      FROM ledger.seats s
+      FROM ledger.v_seats s
      WHERE s.hold IS NOT NULL AND ($2::int = 0 OR s.event = $2)
          AND NOT EXISTS (SELECT 1 FROM ledger.holds w WHERE w.id = s.hold AND w.segment = 0)
      GROUP BY s.hold, s.event, s.segment),
@@ -780,7 +812,7 @@ WITH counted AS (
            count(*) FILTER (WHERE s.state = ledger.seat_state('held')) AS held,
            count(*) FILTER (WHERE s.state = ledger.seat_state('paying')) AS paying,
            count(*) FILTER (WHERE s.state = ledger.seat_state('sold')) AS sold
-      FROM ledger.seats s WHERE $1::int = 0 OR s.event = $1 GROUP BY s.event, s.segment)
+      FROM ledger.v_seats s WHERE $1::int = 0 OR s.event = $1 GROUP BY s.event, s.segment)
 SELECT g.event, g.segment, g.area, g.capacity, g.held, g.paying, g.sold,
        coalesce(c.seats, 0)::bigint AS seats_total, coalesce(c.available, 0)::bigint AS seats_available,
            coalesce(c.held, 0)::bigint AS seats_held,
@@ -1080,10 +1112,12 @@ SELECT coalesce(string_agg(int4send(s.event) || int8send(s.seat) || int2send(s.s
        || coalesce(uuid_send(s.hold), '\x00000000000000000000000000000000'::bytea)
            || coalesce(uuid_send(s.order_id), '\x00000000000000000000000000000000'::bytea), ''::bytea),
            ''::bytea)::bytea AS seats
-  FROM ledger.segments g JOIN ledger.seats s ON s.event = g.event AND s.seat >= g.segment::bigint << 24
-      AND s.seat < (g.segment + 1)::bigint << 24
+  FROM ledger.segments g, LATERAL (SELECT x.event, x.seat, x.state, x.ver, x.attempt, x.hold, x.order_id
+          FROM ledger.v_seats x
+         WHERE x.event = g.event AND x.segment = g.segment AND x.seat >= g.segment::bigint << 24
+           AND x.seat < (g.segment + 1)::bigint << 24 AND (x.ver > 0 OR x.state <> ledger.seat_state('available'))
+        OFFSET 0) s
  WHERE g.part BETWEEN $1::int AND $2::int AND ($3::int = 0 OR g.event = $3)
-     AND (s.ver > 0 OR s.state <> ledger.seat_state('available'))
 `
 
 // Returns the encoded seats in a range of partitions that have ever changed state.
@@ -1108,7 +1142,7 @@ func (q *Queries) SnapshotExport(ctx context.Context) (string, error) {
 const StockRows = `-- name: StockRows :one
 SELECT (SELECT count(*) FROM ledger.seat_movements m WHERE $1::int = 0 OR m.event = $1)::bigint AS movements,
     (SELECT count(*) FROM ledger.flush_batches)::bigint AS batches,
-       (SELECT count(*) FROM ledger.seats s WHERE (s.ver > 0 OR s.state <> ledger.seat_state('available'))
+       (SELECT count(*) FROM ledger.v_seats s WHERE (s.ver > 0 OR s.state <> ledger.seat_state('available'))
            AND ($1::int = 0 OR s.event = $1))::bigint AS seats,
        (SELECT count(*) FROM ledger.sales x WHERE $1::int = 0 OR x.event = $1)::bigint AS sales
 `

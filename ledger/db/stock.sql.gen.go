@@ -57,7 +57,7 @@ func (q *Queries) GrantsUntaken(ctx context.Context, maxRows int32) ([]GrantsUnt
 }
 
 const HoldGet = `-- name: HoldGet :one
-SELECT h.id, h.event, h.segment, h.part, h.state, h.try, h.legs, h.decided_at, h.generation, h.quantity, h.quota_dims, h.quota_keys, h.quota_limits, h.quota_seats, h.deadline, h.max_expires_at, h.remaining_ms, h.order_id, h.attempt FROM ledger.holds h WHERE h.id = $1
+SELECT h.id, h.event, h.segment, h.part, h.state, h.try, h.legs, h.decided_at, h.generation, h.quantity, h.quota_dims, h.quota_keys, h.quota_limits, h.quota_seats, h.deadline, h.max_expires_at, h.remaining_ms, h.order_id, h.attempt, h.request_scope, h.request_key, h.request_fingerprint, h.units, h.unit_types FROM ledger.holds h WHERE h.id = $1
 `
 
 type HoldGetRow struct {
@@ -87,12 +87,17 @@ func (q *Queries) HoldGet(ctx context.Context, id uuid.UUID) (HoldGetRow, error)
 		&i.LedgerHold.RemainingMs,
 		&i.LedgerHold.OrderID,
 		&i.LedgerHold.Attempt,
+		&i.LedgerHold.RequestScope,
+		&i.LedgerHold.RequestKey,
+		&i.LedgerHold.RequestFingerprint,
+		pq.Array(&i.LedgerHold.Units),
+		pq.Array(&i.LedgerHold.UnitTypes),
 	)
 	return i, err
 }
 
 const HoldsOfLegs = `-- name: HoldsOfLegs :many
-SELECT h.id, h.event, h.segment, h.part, h.state, h.try, h.legs, h.decided_at, h.generation, h.quantity, h.quota_dims, h.quota_keys, h.quota_limits, h.quota_seats, h.deadline, h.max_expires_at, h.remaining_ms, h.order_id, h.attempt FROM ledger.holds h WHERE h.id = ANY($1::uuid[]) AND h.segment = 0 ORDER BY h.id
+SELECT h.id, h.event, h.segment, h.part, h.state, h.try, h.legs, h.decided_at, h.generation, h.quantity, h.quota_dims, h.quota_keys, h.quota_limits, h.quota_seats, h.deadline, h.max_expires_at, h.remaining_ms, h.order_id, h.attempt, h.request_scope, h.request_key, h.request_fingerprint, h.units, h.unit_types FROM ledger.holds h WHERE h.id = ANY($1::uuid[]) AND h.segment = 0 ORDER BY h.id
 `
 
 type HoldsOfLegsRow struct {
@@ -129,6 +134,11 @@ func (q *Queries) HoldsOfLegs(ctx context.Context, ids []uuid.UUID) ([]HoldsOfLe
 			&i.LedgerHold.RemainingMs,
 			&i.LedgerHold.OrderID,
 			&i.LedgerHold.Attempt,
+			&i.LedgerHold.RequestScope,
+			&i.LedgerHold.RequestKey,
+			&i.LedgerHold.RequestFingerprint,
+			pq.Array(&i.LedgerHold.Units),
+			pq.Array(&i.LedgerHold.UnitTypes),
 		); err != nil {
 			return nil, err
 		}
@@ -144,7 +154,7 @@ func (q *Queries) HoldsOfLegs(ctx context.Context, ids []uuid.UUID) ([]HoldsOfLe
 }
 
 const HoldsOfSales = `-- name: HoldsOfSales :many
-SELECT h.id, h.event, h.segment, h.part, h.state, h.try, h.legs, h.decided_at, h.generation, h.quantity, h.quota_dims, h.quota_keys, h.quota_limits, h.quota_seats, h.deadline, h.max_expires_at, h.remaining_ms, h.order_id, h.attempt FROM ledger.holds h WHERE h.id = ANY($1::uuid[])
+SELECT h.id, h.event, h.segment, h.part, h.state, h.try, h.legs, h.decided_at, h.generation, h.quantity, h.quota_dims, h.quota_keys, h.quota_limits, h.quota_seats, h.deadline, h.max_expires_at, h.remaining_ms, h.order_id, h.attempt, h.request_scope, h.request_key, h.request_fingerprint, h.units, h.unit_types FROM ledger.holds h WHERE h.id = ANY($1::uuid[])
     AND (h.state = ledger.hold_state('ended') OR h.segment = 0)
     ORDER BY h.id
 `
@@ -184,6 +194,11 @@ func (q *Queries) HoldsOfSales(ctx context.Context, ids []uuid.UUID) ([]HoldsOfS
 			&i.LedgerHold.RemainingMs,
 			&i.LedgerHold.OrderID,
 			&i.LedgerHold.Attempt,
+			&i.LedgerHold.RequestScope,
+			&i.LedgerHold.RequestKey,
+			&i.LedgerHold.RequestFingerprint,
+			pq.Array(&i.LedgerHold.Units),
+			pq.Array(&i.LedgerHold.UnitTypes),
 		); err != nil {
 			return nil, err
 		}
@@ -199,7 +214,7 @@ func (q *Queries) HoldsOfSales(ctx context.Context, ids []uuid.UUID) ([]HoldsOfS
 }
 
 const HoldsOfSegments = `-- name: HoldsOfSegments :many
-SELECT h.id, h.event, h.segment, h.part, h.state, h.try, h.legs, h.decided_at, h.generation, h.quantity, h.quota_dims, h.quota_keys, h.quota_limits, h.quota_seats, h.deadline, h.max_expires_at, h.remaining_ms, h.order_id, h.attempt
+SELECT h.id, h.event, h.segment, h.part, h.state, h.try, h.legs, h.decided_at, h.generation, h.quantity, h.quota_dims, h.quota_keys, h.quota_limits, h.quota_seats, h.deadline, h.max_expires_at, h.remaining_ms, h.order_id, h.attempt, h.request_scope, h.request_key, h.request_fingerprint, h.units, h.unit_types
   FROM (SELECT unnest($1::int[]) AS event, unnest($2::int[]) AS segment, unnest($3::int[]) AS part) w
   JOIN ledger.holds h ON h.part = w.part AND h.event = w.event AND h.segment = w.segment
  WHERE h.state IN (ledger.hold_state('trying'), ledger.hold_state('held')) ORDER BY h.id
@@ -238,6 +253,11 @@ func (q *Queries) HoldsOfSegments(ctx context.Context, events []int32, segments 
 			&i.LedgerHold.RemainingMs,
 			&i.LedgerHold.OrderID,
 			&i.LedgerHold.Attempt,
+			&i.LedgerHold.RequestScope,
+			&i.LedgerHold.RequestKey,
+			&i.LedgerHold.RequestFingerprint,
+			pq.Array(&i.LedgerHold.Units),
+			pq.Array(&i.LedgerHold.UnitTypes),
 		); err != nil {
 			return nil, err
 		}
@@ -257,6 +277,10 @@ SELECT i.fingerprint, i.kind, i.hold, i.order_id, i.refused, i.row_no,
     coalesce(b.outcomes, int2send(i.outcome))::bytea AS outcomes
   FROM ledger.idempotency i LEFT JOIN ledger.flush_batches b ON b.part = i.part AND b.seq = i.seq AND i.seq > 0
  WHERE i.scope = $1 AND i.key = $2
+ UNION ALL
+SELECT h.request_fingerprint, ledger.kind('hold'), h.id, NULL, ledger.refusal('none'), 0,
+    int2send(ledger.outcome('applied'))
+  FROM ledger.holds h WHERE h.request_key = $2 AND h.request_scope = $1
 `
 
 type IdempotencyGetRow struct {
@@ -269,7 +293,8 @@ type IdempotencyGetRow struct {
 	Outcomes    []byte
 }
 
-// A request on a multi-segment hold's row belongs to no batch, so its outcome is stored with the key.
+// A request on a multi-segment hold's row belongs to no batch, so its outcome is stored with the key. A key in a hold's
+// row belongs to the request that created the hold.
 func (q *Queries) IdempotencyGet(ctx context.Context, scope uuid.UUID, key uuid.UUID) (IdempotencyGetRow, error) {
 	row := q.db.QueryRowContext(ctx, IdempotencyGet, scope, key)
 	var i IdempotencyGetRow
@@ -285,21 +310,58 @@ func (q *Queries) IdempotencyGet(ctx context.Context, scope uuid.UUID, key uuid.
 	return i, err
 }
 
+const LastUnits = `-- name: LastUnits :many
+SELECT m.event, m.seat
+  FROM (SELECT unnest($1::int[]) AS event, unnest($2::bigint[]) AS segment) w,
+       LATERAL (SELECT x.event, x.seat FROM ledger.seat_movements x
+                 WHERE x.event = w.event AND x.seat >= w.segment << 24 AND x.seat < (w.segment + 1) << 24
+                 ORDER BY x.seat DESC LIMIT 1) m
+`
+
+type LastUnitsRow struct {
+	Event stock.EventID
+	Seat  stock.SeatID
+}
+
+// Returns the highest unit that each area segment has issued. Only the journal has all units.
+func (q *Queries) LastUnits(ctx context.Context, events []int32, segments []int64) ([]LastUnitsRow, error) {
+	rows, err := q.db.QueryContext(ctx, LastUnits, pq.Array(events), pq.Array(segments))
+	if err != nil {
+		return nil, err
+	}
+	defer rows.Close()
+	items := []LastUnitsRow{}
+	for rows.Next() {
+		var i LastUnitsRow
+		if err := rows.Scan(&i.Event, &i.Seat); err != nil {
+			return nil, err
+		}
+		items = append(items, i)
+	}
+	if err := rows.Close(); err != nil {
+		return nil, err
+	}
+	if err := rows.Err(); err != nil {
+		return nil, err
+	}
+	return items, nil
+}
+
 const SeatsOfHold = `-- name: SeatsOfHold :many
-SELECT event, seat, label, category, state, ver, type, order_id, attempt FROM ledger.seats
- WHERE event = $1 AND seat BETWEEN $2 AND $3 AND hold = $4 ORDER BY seat
+SELECT s.seat, s.label, s.category, s.state, s.type FROM ledger.seats s
+ WHERE s.event = $1 AND s.seat BETWEEN $2 AND $3 AND s.hold = $4
+ UNION ALL
+SELECT u.seat, u.label, u.category, u.state, u.type FROM ledger.v_listed_units u
+ WHERE u.origin = $4 AND u.state = ledger.seat_state('held')
+ ORDER BY 1
 `
 
 type SeatsOfHoldRow struct {
-	Event    stock.EventID
 	Seat     stock.SeatID
 	Label    string
 	Category int16
 	State    int16
-	Ver      int32
 	Type     int16
-	OrderID  uuid.NullUUID
-	Attempt  int32
 }
 
 func (q *Queries) SeatsOfHold(ctx context.Context, event stock.EventID, low stock.SeatID, high stock.SeatID, hold uuid.NullUUID) ([]SeatsOfHoldRow, error) {
@@ -317,15 +379,11 @@ func (q *Queries) SeatsOfHold(ctx context.Context, event stock.EventID, low stoc
 	for rows.Next() {
 		var i SeatsOfHoldRow
 		if err := rows.Scan(
-			&i.Event,
 			&i.Seat,
 			&i.Label,
 			&i.Category,
 			&i.State,
-			&i.Ver,
 			&i.Type,
-			&i.OrderID,
-			&i.Attempt,
 		); err != nil {
 			return nil, err
 		}
@@ -360,8 +418,7 @@ type SeatsOfSegmentsRow struct {
 	Allocation stock.Allocation
 }
 
-// Returns the seats that have ever changed; the others are as in the chart. Freed units of an area are included,
-// because their numbers are never reused.
+// Returns the seats that have ever changed; the others are as in the chart. It omits units that a hold's row lists.
 func (q *Queries) SeatsOfSegments(ctx context.Context, events []int32, segments []int64) ([]SeatsOfSegmentsRow, error) {
 	rows, err := q.db.QueryContext(ctx, SeatsOfSegments, pq.Array(events), pq.Array(segments))
 	if err != nil {

@@ -847,14 +847,15 @@ func (q *Queries) TicketsOfOrder(ctx context.Context, orderID uuid.UUID) ([]Tick
 
 const TicketsOutside = `-- name: TicketsOutside :many
 SELECT w.n::int AS n, (t.id IS NOT NULL)::boolean AS found,
-    coalesce(t.seat = w.seat AND t.event = e.id, false)::boolean AS same, t.voided_at, e.slug, s.label, s.state, s.hold,
-    s.order_id
+    coalesce(t.seat = w.seat AND t.event = e.id, false)::boolean AS same, t.voided_at, e.slug,
+    coalesce(s.label, '')::text AS label, coalesce(s.state, 0)::smallint AS state, s.hold, s.order_id
   FROM (SELECT unnest($1::uuid[]) AS ticket, unnest($2::uuid[]) AS event,
       unnest($3::bigint[]) AS seat,
                generate_series(1, cardinality($1::uuid[])) AS n) w
   LEFT JOIN ledger.tickets t ON t.id = w.ticket
   LEFT JOIN ledger.events e ON e.uid = w.event
-  LEFT JOIN ledger.seats s ON s.event = e.id AND s.seat = w.seat
+  LEFT JOIN LATERAL (SELECT x.label, x.state, x.hold, x.order_id FROM ledger.v_seat_by_id x
+      WHERE x.event = e.id AND x.seat = w.seat OFFSET 0) s ON true
  ORDER BY w.n
 `
 
@@ -864,8 +865,8 @@ type TicketsOutsideRow struct {
 	Same     bool
 	VoidedAt sql.NullTime
 	Slug     sql.NullString
-	Label    sql.NullString
-	State    sql.NullInt16
+	Label    string
+	State    int16
 	Hold     uuid.NullUUID
 	OrderID  uuid.NullUUID
 }

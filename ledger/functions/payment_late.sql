@@ -73,7 +73,8 @@ BEGIN
     IF NOT FOUND OR h.state <> ledger.hold_state('held') OR h.order_id IS NOT NULL
         OR h.deadline <= clock_timestamp() THEN RETURN 3; END IF;
     SELECT count(*) INTO v_seats FROM (SELECT DISTINCT unnest(p_seats) AS seat) w,
-        LATERAL (SELECT x.hold, x.state FROM ledger.seats x WHERE x.event = h.event AND x.seat = w.seat OFFSET 0) s
+        LATERAL (SELECT x.hold, x.state FROM ledger.v_seat_by_id x
+            WHERE x.event = h.event AND x.seat = w.seat OFFSET 0) s
             WHERE s.hold = p_hold AND s.state = ledger.seat_state('held');
     SELECT array_agg(l.seat ORDER BY l.seat) INTO v_had FROM ledger.order_lines l WHERE l.order_id = p_order;
     IF v_seats <> h.quantity OR v_seats <> cardinality(p_seats) OR v_seats <> cardinality(v_had) THEN RETURN 3; END IF;

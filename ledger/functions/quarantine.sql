@@ -28,6 +28,8 @@ DECLARE
     v_segment int;
     v_count int := 0;
 BEGIN
+    PERFORM ledger.write_unit_rows(e.id, array_agg(x.seat))
+       FROM ledger.loss_evidence x JOIN ledger.events e ON e.uid = x.event_uid GROUP BY e.id;
     UPDATE ledger.quarantine q SET state = x.state
       FROM ledger.loss_evidence x JOIN ledger.events e ON e.uid = x.event_uid
      WHERE (q.event, q.seat, q.order_id, q.attempt) = (e.id, x.seat, x.order_id, x.attempt) AND q.state < x.state

@@ -4,14 +4,18 @@
 --   - w_: a partition's work, in ascending order of part. Its operations are o_*[w_lo..w_hi].
 --   - o_: an operation. Its limits are q_*[o_q_lo..o_q_hi].
 --   - q_: a limit of operation q_op. A document counts its q_seat; other dimensions count all seats.
---   - s_: a seat that operation s_op moves. s_type is its ticket type + 256 × its allocation.
+--   - s_: a seat that operation s_op moves. s_type is its ticket type + 256 × its allocation. s_op is sorted, so the
+--     seats of operation i end at width_bucket(i, s_op).
 --   - n_: an order that operation n_op opens. l_: a line of that order.
 --   - g_: a capacity transfer that operation g_op sends or receives. g_other is the other segment.
 --   - t_op: the operations on legs (the sub-holds of multi-segment holds). Their generation is the hold's try.
 --     The limits of one that takes seats are those seats' documents, which the hold has already counted.
 --
 -- v_out holds each operation's outcome so far, with 0 for those still to be applied. A step sets the outcome of the
--- operations that it rejects.
+-- operations that it rejects. A batch has at most one operation for each single-segment hold.
+--
+-- Starting a statement costs as much as writing several rows, so each runs only if the batch needs it. Statements
+-- iterate over indexes and subscript the arrays, because unnest copies each of its arrays into a tuple store.
 
 -- Reports whether an order's state allows an operation of the given kind and attempt. A pin needs the attempt that is
 -- being paid, and a sale the attempt that was paid. An unpin needs an attempt that was superseded or has ended, and may
@@ -57,10 +61,9 @@ DECLARE
 BEGIN
     SELECT array_agg(f.i), array_agg(f.order_id) INTO v_live, v_orders FROM (
         SELECT o.i, h.order_id
-          FROM unnest(o_kind, o_hold) WITH ORDINALITY o(kind, hold, i)
-          JOIN ledger.holds h ON h.id = o.hold
+          FROM unnest(o_kind) WITH ORDINALITY o(kind, i) JOIN ledger.holds h ON h.id = ANY (ARRAY[o_hold[o.i]])
          WHERE o.kind IN (ledger.kind('extend'), ledger.kind('release'), ledger.kind('expire'), ledger.kind('order'))
-           AND v_out[o.i] = 0 AND h.id = ANY (o_hold) AND h.state + 0 = ledger.hold_state('held')
+           AND v_out[o.i] = 0 AND h.state + 0 = ledger.hold_state('held')
            AND (o.kind <> ledger.kind('expire') OR h.deadline <= clock_timestamp())
          ORDER BY h.id FOR NO KEY UPDATE OF h) f;
     IF coalesce(cardinality(v_live), 0) < p_asked THEN
@@ -165,10 +168,9 @@ BEGIN
     END IF;
     SELECT array_agg(f.i) INTO v_fit FROM (
         SELECT o.i
-          FROM unnest(o_kind, o_order, o_attempt, o_hold) WITH ORDINALITY o(kind, id, attempt, hold, i)
-          JOIN ledger.orders x ON x.id = o.id
-         WHERE ledger.names_order(o.kind) AND v_out[o.i] = 0 AND x.id = ANY (o_order) AND x.hold = o.hold
-           AND ledger.order_allows(o.kind, o.attempt, o_free[o.i], x.state, x.attempt)
+          FROM unnest(o_kind) WITH ORDINALITY o(kind, i) JOIN ledger.orders x ON x.id = ANY (ARRAY[o_order[o.i]])
+         WHERE ledger.names_order(o.kind) AND v_out[o.i] = 0 AND x.hold = o_hold[o.i]
+           AND ledger.order_allows(o.kind, o_attempt[o.i], o_free[o.i], x.state, x.attempt)
          FOR SHARE OF x SKIP LOCKED) f;
     IF cardinality(v_fit) = p_asked THEN RETURN v_out; END IF;
     FOR i IN 1..cardinality(o_kind) LOOP
@@ -368,12 +370,16 @@ DECLARE
     c_kept constant boolean := 256 <= ANY (s_type) AND true = ANY (o_area); -- units of named allocations may move
     -- An adoption flushes without a session. It alone may take quarantined seats, and hold a spent unit again.
     c_adoption constant boolean := p_session = 0;
+    c_keys constant int := cardinality(array_remove(o_key, c_none));
+    v_compact boolean;             -- format level 2: a new hold's row contains its key and its units
     v_halted boolean;
     v_recovered boolean;
     v_paused boolean := false;     -- a recovery has paused an event
     v_quarantine boolean := false; -- there are quarantined seats
     v_status smallint[] := array_fill(1::smallint, ARRAY[cardinality(w_part)]);
     v_out smallint[] := array_fill(0::smallint, ARRAY[cardinality(o_kind)]);
+    v_fresh smallint[];   -- v_out after the idempotency check
+    v_prices bigint[];    -- of each seat that is sold
     v_prev bytea[];       -- the previous batch's hash, for each work
     v_bytes bytea;        -- v_out, as it is stored and returned
     v_ids int[];
@@ -382,17 +388,15 @@ DECLARE
     v_min int;
     v_max int;
     v_count bigint;
-    v_born bigint := 0;
+    v_moved bigint;       -- the seats that were in the expected state
     v_want bigint;
     r record;
 BEGIN
     -- Fencing: lock the partition rows in order, and compare session, epoch and sequence number. After a lock wait,
     -- Postgres rechecks the conditions on the updated row.
     SELECT array_agg(f.i), array_agg(f.head_hash) INTO v_ids, v_prev FROM (
-        SELECT w.i, p.head_hash
-          FROM unnest(w_part, w_epoch, w_seq) WITH ORDINALITY w(part, epoch, seq, i)
-          JOIN ledger.part p ON p.part = w.part
-         WHERE p.epoch = w.epoch AND p.session = p_session AND p.applied_seq = w.seq - 1
+        SELECT i, p.head_hash FROM generate_subscripts(w_part, 1) i JOIN ledger.part p ON p.part = w_part[i]
+         WHERE p.epoch = w_epoch[i] AND p.session = p_session AND p.applied_seq = w_seq[i] - 1
          ORDER BY p.part FOR NO KEY UPDATE OF p) f;
     IF coalesce(cardinality(v_ids), 0) < cardinality(w_part) THEN
         SELECT array_agg((u.i = ANY (coalesce(v_ids, '{}')))::int::smallint ORDER BY u.i),
@@ -403,8 +407,8 @@ BEGIN
     END IF;
 
     -- A ledger that was never recovered pays for one lookup only.
-    SELECT i.halted_at IS NOT NULL, i.recovered_at IS NOT NULL INTO v_halted, v_recovered
-      FROM ledger.identity i WHERE i.one;
+    SELECT i.halted_at IS NOT NULL, i.recovered_at IS NOT NULL, i.format_level >= 2 AND NOT c_adoption
+      INTO v_halted, v_recovered, v_compact FROM ledger.identity i WHERE i.one;
     IF v_recovered THEN
         SELECT EXISTS (SELECT 1 FROM ledger.quarantine q WHERE q.resolution IS NULL),
                EXISTS (SELECT 1 FROM ledger.events e WHERE e.recovery_paused) INTO v_quarantine, v_paused;
@@ -417,26 +421,9 @@ BEGIN
     END IF;
 
     -- Idempotency: reject requests that this or another owner has already applied.
-    INSERT INTO ledger.idempotency(scope, key, fingerprint, part, seq, row_no, kind, hold, order_id, refused,
-        expires_at)
-        SELECT o.scope, o.key, o.fingerprint, w_part[o.w], w_seq[o.w], o.i - w_lo[o.w], o.kind, o.hold,
-            nullif(o_order[o.i], c_none), o_refused[o.i], p_now + interval '24 hours'
-          FROM unnest(o_w, o_kind, o_hold, o_scope, o_key, o_fingerprint) WITH ORDINALITY o(w, kind, hold, scope, key,
-              fingerprint, i)
-         WHERE o.key <> c_none AND v_out[o.i] = 0
-         ORDER BY o.scope, o.key, o.i -- of duplicates within a batch, the first wins
-        ON CONFLICT DO NOTHING;
-    GET DIAGNOSTICS v_count = ROW_COUNT;
-    IF v_count < cardinality(array_remove(o_key, c_none)) THEN
-        FOR r IN
-            SELECT o.i, x.fingerprint = o.fingerprint AS same
-              FROM unnest(o_w, o_scope, o_key, o_fingerprint) WITH ORDINALITY o(w, scope, key, fingerprint, i)
-              JOIN ledger.idempotency x ON x.scope = o.scope AND x.key = o.key
-             WHERE o.key <> c_none AND v_out[o.i] = 0
-               AND (x.part, x.seq, x.row_no) IS DISTINCT FROM (w_part[o.w], w_seq[o.w], (o.i - w_lo[o.w])::int)
-        LOOP
-            v_out[r.i] := CASE WHEN r.same THEN ledger.outcome('replay') ELSE ledger.outcome('key_reused') END;
-        END LOOP;
+    IF c_keys > 0 THEN
+        v_out := ledger.flush_keys(v_out, o_scope, o_key, o_fingerprint, c_keys);
+        v_fresh := v_out;
     END IF;
 
     -- Check the operations against their holds, multi-segment holds and orders.
@@ -484,34 +471,41 @@ BEGIN
         END IF;
     END IF;
 
-    -- Write the hold rows.
+    -- Write the hold rows. Units that a hold's row lists are checked before the row changes.
+    v_moved := 0;
+    IF n_pin + n_release + n_expire > 0 AND true = ANY (o_area) THEN
+        v_moved := ledger.flush_units(v_out, o_kind, o_area, o_event, o_segment, o_hold, o_generation, o_order,
+            o_attempt, s_op, s_seat, s_ver, s_from, s_type);
+    END IF;
     IF n_hold > 0 THEN
         INSERT INTO ledger.holds(id, event, segment, part, state, generation, quantity, quota_dims, quota_keys,
-            quota_limits, quota_seats, deadline, max_expires_at)
-            SELECT o.hold, o.event, o.segment, w_part[o.w], ledger.hold_state('held'), o_generation[o.i], o.quantity,
-                   q_dimension[o.q_lo:o.q_hi], q_key[o.q_lo:o.q_hi], q_limit[o.q_lo:o.q_hi], q_seat[o.q_lo:o.q_hi],
-                       o.deadline, o.max
-              FROM unnest(o_w, o_kind, o_event, o_segment, o_quantity, o_hold, o_deadline, o_max, o_q_lo, o_q_hi)
-                   WITH ORDINALITY o(w, kind, event, segment, quantity, hold, deadline, max, q_lo, q_hi, i)
-             WHERE o.kind = ledger.kind('hold') AND v_out[o.i] = 0;
+            quota_limits, quota_seats, deadline, max_expires_at, request_scope, request_key, request_fingerprint, units,
+            unit_types)
+            SELECT o_hold[o.i], o_event[o.i], o_segment[o.i], w_part[o_w[o.i]], ledger.hold_state('held'),
+                   o_generation[o.i], o_quantity[o.i], q_dimension[o.q_lo:o.q_hi], q_key[o.q_lo:o.q_hi],
+                   q_limit[o.q_lo:o.q_hi], q_seat[o.q_lo:o.q_hi], o_deadline[o.i], o_max[o.i], o_scope[o.keyed],
+                   o_key[o.keyed], o_fingerprint[o.keyed], s_seat[o.s_lo:o.s_hi], s_type[o.s_lo:o.s_hi]
+              -- A null subscript yields null.
+              FROM (SELECT i, o_q_lo[i] AS q_lo, o_q_hi[i] AS q_hi,
+                           CASE WHEN v_compact AND o_key[i] <> c_none THEN i END AS keyed,
+                           CASE WHEN v_compact AND o_area[i] THEN width_bucket(i - 1, s_op) + 1 END AS s_lo,
+                           width_bucket(i, s_op) AS s_hi
+                      FROM unnest(array_positions(o_kind, ledger.kind('hold'))) i WHERE v_out[i] = 0 OFFSET 0) o;
     END IF;
-    IF n_extend > 0 THEN
-        UPDATE ledger.holds h SET deadline = o.deadline, remaining_ms = NULL
-          FROM unnest(o_kind, o_hold, o_deadline) WITH ORDINALITY o(kind, hold, deadline, i)
-         WHERE o.kind = ledger.kind('extend') AND v_out[o.i] = 0 AND h.id = o.hold AND h.id = ANY (o_hold);
-    END IF;
-    IF n_pin > 0 THEN
-        UPDATE ledger.holds h SET attempt = o.attempt
-          FROM unnest(o_kind, o_hold, o_attempt) WITH ORDINALITY o(kind, hold, attempt, i)
-         WHERE o.kind = ledger.kind('pin') AND v_out[o.i] = 0 AND h.id = o.hold AND h.id = ANY (o_hold)
-           AND h.segment > 0;
-    END IF;
-    IF n_unpin + n_release + n_expire + n_sell > 0 THEN
-        UPDATE ledger.holds h SET state = ledger.hold_state('ended')
-         WHERE h.state + 0 = ledger.hold_state('held') AND h.segment > 0 AND h.id = ANY (ARRAY(
-            SELECT o.hold FROM unnest(o_kind, o_hold) WITH ORDINALITY o(kind, hold, i)
-             WHERE (o.kind IN (ledger.kind('release'), ledger.kind('expire'), ledger.kind('sell'))
-                 OR o.kind = ledger.kind('unpin') AND o_free[o.i]) AND v_out[o.i] = 0));
+    IF n_extend + n_order + n_pin + n_unpin + n_release + n_expire + n_sell > 0 THEN
+        UPDATE ledger.holds h SET
+               deadline = CASE o.kind WHEN ledger.kind('extend') THEN o_deadline[o.i] ELSE h.deadline END,
+               remaining_ms = CASE WHEN o.kind <> ledger.kind('extend') THEN h.remaining_ms END,
+               order_id = CASE o.kind WHEN ledger.kind('order') THEN o_order[o.i] ELSE h.order_id END,
+               attempt = CASE o.kind WHEN ledger.kind('pin') THEN o_attempt[o.i] ELSE h.attempt END,
+               units = CASE WHEN o.kind <> ledger.kind('pin') THEN h.units END,
+               unit_types = CASE WHEN o.kind <> ledger.kind('pin') THEN h.unit_types END,
+               state = CASE WHEN o.kind IN (ledger.kind('extend'), ledger.kind('order'), ledger.kind('pin'))
+                   THEN h.state ELSE ledger.hold_state('ended') END
+          FROM unnest(o_kind) WITH ORDINALITY o(kind, i)
+         WHERE v_out[o.i] = 0 AND h.id = ANY (ARRAY[o_hold[o.i]]) AND h.segment > 0
+           AND (o.kind IN (ledger.kind('extend'), ledger.kind('order'), ledger.kind('pin'), ledger.kind('release'),
+               ledger.kind('expire'), ledger.kind('sell')) OR o.kind = ledger.kind('unpin') AND o_free[o.i]);
     END IF;
 
     -- Apply capacity transfers and allocation moves, update the segment counters, and check "sold out" against them.
@@ -524,13 +518,23 @@ BEGIN
             o_attempt, o_w, w_part, w_seq);
     END IF;
     IF c_kept THEN PERFORM ledger.flush_kept(1, v_out, o_event, o_segment, o_area, s_op, s_from, s_type); END IF;
-    UPDATE ledger.segments g SET held = g.held + d.held, paying = g.paying + d.paying, sold = g.sold + d.sold
-      FROM (SELECT o_event[s.op] AS event, o_segment[s.op] AS segment,
-                   sum((s.t = ledger.seat_state('held'))::int - (s.f = ledger.seat_state('held'))::int) AS held,
-                   sum((s.t = ledger.seat_state('paying'))::int - (s.f = ledger.seat_state('paying'))::int) AS paying,
-                   sum((s.t = ledger.seat_state('sold'))::int - (s.f = ledger.seat_state('sold'))::int) AS sold
-              FROM unnest(s_op, s_from, s_to) s(op, f, t) WHERE v_out[s.op] = 0 GROUP BY 1, 2) d
-     WHERE g.event = d.event AND g.segment = d.segment;
+    -- v_count is the number of new units that have their first version and belong to an area.
+    WITH counted AS (
+        UPDATE ledger.segments g SET held = g.held + d.held, paying = g.paying + d.paying, sold = g.sold + d.sold
+          FROM (SELECT o_event[s.op] AS event, o_segment[s.op] AS segment,
+                       sum((s_to[s.i] = ledger.seat_state('held'))::int
+                           - (s_from[s.i] = ledger.seat_state('held'))::int) AS held,
+                       sum((s_to[s.i] = ledger.seat_state('paying'))::int
+                           - (s_from[s.i] = ledger.seat_state('paying'))::int) AS paying,
+                       sum((s_to[s.i] = ledger.seat_state('sold'))::int
+                           - (s_from[s.i] = ledger.seat_state('sold'))::int) AS sold,
+                       count(*) FILTER (WHERE o_area[s.op] AND o_kind[s.op] = ledger.kind('hold') AND s_ver[s.i] = 1
+                           AND s_seat[s.i] >> 24 = o_segment[s.op]) AS units
+                  FROM unnest(s_op) WITH ORDINALITY s(op, i) WHERE v_out[s.op] = 0 GROUP BY 1, 2) d
+         WHERE g.event = d.event AND g.segment = d.segment
+        RETURNING g.area, d.units)
+    SELECT coalesce(sum(c.units::int), 0) INTO v_count FROM counted c WHERE c.area;
+    IF v_compact THEN v_moved := v_moved + v_count; END IF;
     IF c_kept THEN PERFORM ledger.flush_kept(-1, v_out, o_event, o_segment, o_area, s_op, s_to, s_type); END IF;
     IF ledger.refusal('sold_out') = ANY (o_refused) THEN
         v_out := ledger.flush_sold_out(v_out, o_kind, o_refused, o_event, o_segment);
@@ -538,66 +542,65 @@ BEGIN
 
     -- Seats: each must have the version, state and allocation that the owner expects, and belong to the hold and its
     -- generation. A pin must match its order and attempt; only a later attempt of the same order can replace it.
-    v_count := 0;
     IF n_hold < cardinality(o_kind) OR false = ANY (o_area) OR c_adoption THEN -- new units have no rows yet
         UPDATE ledger.seats t SET
-               state = s.t, ver = s.ver, type = s.type & 255,
+               state = s_to[s.i], ver = s_ver[s.i], type = s_type[s.i] & 255,
                allocation = CASE o_kind[s.op] WHEN ledger.kind('allot') THEN o_attempt[s.op] ELSE t.allocation END,
-               hold = CASE WHEN s.t = ledger.seat_state('available') THEN NULL ELSE o_hold[s.op] END,
+               hold = CASE WHEN s_to[s.i] <> ledger.seat_state('available') THEN o_hold[s.op] END,
                generation = o_generation[s.op],
-               order_id = CASE WHEN s.t >= ledger.seat_state('paying') THEN o_order[s.op] END,
-               attempt = CASE WHEN s.t >= ledger.seat_state('paying') THEN o_attempt[s.op] ELSE 0 END
-          FROM unnest(s_op, s_seat, s_ver, s_from, s_to, s_type) s(op, seat, ver, f, t, type)
-         WHERE v_out[s.op] = 0 AND t.event = o_event[s.op] AND t.seat = s.seat AND t.ver = s.ver - 1 AND t.state = s.f
-           AND t.allocation = s.type >> 8 AND CASE
+               order_id = CASE WHEN s_to[s.i] >= ledger.seat_state('paying') THEN o_order[s.op] END,
+               attempt = CASE WHEN s_to[s.i] >= ledger.seat_state('paying') THEN o_attempt[s.op] ELSE 0 END
+          FROM unnest(s_op) WITH ORDINALITY s(op, i)
+         WHERE v_out[s.op] = 0 AND t.event = o_event[s.op] AND t.seat = s_seat[s.i] AND t.ver = s_ver[s.i] - 1
+           AND t.state = s_from[s.i] AND t.allocation = s_type[s.i] >> 8 AND CASE
                WHEN o_kind[s.op] IN (ledger.kind('hold'), ledger.kind('leg'), ledger.kind('allot'))
                    THEN NOT o_area[s.op] OR c_adoption
                WHEN t.hold <> o_hold[s.op] OR t.generation <> o_generation[s.op] THEN false
                WHEN o_kind[s.op] IN (ledger.kind('unpin'), ledger.kind('sell'), ledger.kind('refund'))
                    THEN t.order_id = o_order[s.op] AND t.attempt = o_attempt[s.op]
-               WHEN o_kind[s.op] = ledger.kind('pin') AND s.f = ledger.seat_state('paying')
+               WHEN o_kind[s.op] = ledger.kind('pin') AND t.state = ledger.seat_state('paying')
                    THEN t.order_id = o_order[s.op] AND t.attempt < o_attempt[s.op]
                ELSE true END;
         GET DIAGNOSTICS v_count = ROW_COUNT;
+        v_moved := v_moved + v_count;
     END IF;
-    -- An area's units get their rows when they are held. The primary key rejects a reused number.
-    IF true = ANY (o_area) THEN
+    -- New units get their rows, unless their hold's row lists them. The journal rejects a reused number.
+    IF (n_hold > 0 AND NOT v_compact OR p_n[ledger.kind('leg')] > 0) AND true = ANY (o_area) THEN
         INSERT INTO ledger.seats(event, seat, segment, label, category, state, ver, type, allocation, hold, generation)
-            SELECT g.event, s.seat, g.segment, g.name || '#' || (s.seat & 16777215), coalesce(g.category, 0),
-                ledger.seat_state('held'), s.ver, s.type & 255, s.type >> 8, o_hold[s.op], o_generation[s.op]
-              FROM unnest(s_op, s_seat, s_ver, s_type) s(op, seat, ver, type)
+            SELECT g.event, s_seat[s.i], g.segment, g.name || '#' || (s_seat[s.i] & 16777215), coalesce(g.category, 0),
+                ledger.seat_state('held'), 1, s_type[s.i] & 255, s_type[s.i] >> 8, o_hold[s.op], o_generation[s.op]
+              FROM unnest(s_op) WITH ORDINALITY s(op, i)
               JOIN ledger.segments g ON g.event = o_event[s.op] AND g.segment = o_segment[s.op]
-             WHERE v_out[s.op] = 0 AND o_kind[s.op] IN (ledger.kind('hold'), ledger.kind('leg')) AND o_area[s.op]
-               AND s.ver = 1;
-        GET DIAGNOSTICS v_born = ROW_COUNT;
-    END IF;
-    v_want := cardinality(s_op);
-    IF 0 <> ANY (v_out) THEN
-        SELECT count(*) INTO v_want FROM unnest(s_op) s(op) WHERE v_out[s.op] = 0;
-    END IF;
-    IF v_count + v_born <> v_want THEN
-        RAISE EXCEPTION 'flush: % seats moved, % expected: memory and ledger disagree', v_count + v_born, v_want
-            USING ERRCODE = 'integrity_constraint_violation';
+             WHERE v_out[s.op] = 0 AND o_area[s.op] AND s_ver[s.i] = 1
+               AND (o_kind[s.op] = ledger.kind('leg') OR o_kind[s.op] = ledger.kind('hold') AND NOT v_compact);
+        GET DIAGNOSTICS v_count = ROW_COUNT;
+        v_moved := v_moved + v_count;
     END IF;
 
     -- Append to the journal, and record sales.
+    IF n_sell > 0 THEN
+        v_prices := ARRAY(SELECT CASE WHEN o_kind[s.op] = ledger.kind('sell') THEN (SELECT l.face + l.fee + l.tax
+                    FROM ledger.order_lines l WHERE l.order_id = o_order[s.op] AND l.seat = s_seat[s.i]) END
+            FROM unnest(s_op) WITH ORDINALITY s(op, i) ORDER BY s.i);
+    END IF;
     INSERT INTO ledger.seat_movements(part, seq, row_no, epoch, event, seat, seat_ver, kind, from_state, to_state, hold,
         order_id, attempt, price, occurred_at)
-        SELECT w_part[o_w[s.op]], w_seq[o_w[s.op]], s.i, w_epoch[o_w[s.op]], o_event[s.op], s.seat, s.ver, o_kind[s.op],
-            s.f, s.t, o_hold[s.op],
+        SELECT w_part[o_w[s.op]], w_seq[o_w[s.op]], s.i, w_epoch[o_w[s.op]], o_event[s.op], s_seat[s.i], s_ver[s.i],
+            o_kind[s.op], s_from[s.i], s_to[s.i], o_hold[s.op],
             CASE WHEN ledger.names_order(o_kind[s.op]) THEN o_order[s.op] END,
             CASE WHEN ledger.names_order(o_kind[s.op]) THEN o_attempt[s.op] ELSE 0 END,
-            CASE WHEN o_kind[s.op] = ledger.kind('sell') THEN (SELECT l.face + l.fee + l.tax FROM ledger.order_lines l
-                WHERE l.order_id = o_order[s.op] AND l.seat = s.seat) ELSE 0 END, p_now
-          FROM unnest(s_op, s_seat, s_ver, s_from, s_to) WITH ORDINALITY s(op, seat, ver, f, t, i)
-         WHERE v_out[s.op] = 0;
+            CASE WHEN o_kind[s.op] = ledger.kind('sell') THEN v_prices[s.i] ELSE 0 END, p_now
+          FROM unnest(s_op) WITH ORDINALITY s(op, i) WHERE v_out[s.op] = 0;
+    GET DIAGNOSTICS v_want = ROW_COUNT;
+    IF v_moved <> v_want THEN
+        RAISE EXCEPTION 'flush: % seats moved, % expected: memory and ledger disagree', v_moved, v_want
+            USING ERRCODE = 'integrity_constraint_violation';
+    END IF;
     IF n_sell > 0 THEN
         INSERT INTO ledger.sales(event, seat, sold_ver, order_id, hold, price, part, sold_seq)
-            SELECT o_event[s.op], s.seat, s.ver, o_order[s.op], o_hold[s.op],
-                   (SELECT l.face + l.fee + l.tax FROM ledger.order_lines l
-                       WHERE l.order_id = o_order[s.op] AND l.seat = s.seat), w_part[o_w[s.op]], w_seq[o_w[s.op]]
-              FROM unnest(s_op, s_seat, s_ver) s(op, seat, ver)
-             WHERE o_kind[s.op] = ledger.kind('sell') AND v_out[s.op] = 0;
+            SELECT o_event[s.op], s_seat[s.i], s_ver[s.i], o_order[s.op], o_hold[s.op], v_prices[s.i],
+                   w_part[o_w[s.op]], w_seq[o_w[s.op]]
+              FROM unnest(s_op) WITH ORDINALITY s(op, i) WHERE o_kind[s.op] = ledger.kind('sell') AND v_out[s.op] = 0;
         IF v_quarantine THEN
             UPDATE ledger.quarantine q SET resolution = 'completed', resolved_at = p_now
               FROM unnest(s_op, s_seat) s(op, seat)
@@ -646,28 +649,32 @@ BEGIN
                    n.currency, h.deadline, nullif(n.ip, '')::inet, p_now, p_now
               FROM unnest(n_op, n_buyer, n_currency, n_ip) n(op, buyer, currency, ip)
               JOIN ledger.holds h ON h.id = o_hold[n.op] WHERE v_out[n.op] = 0;
-        UPDATE ledger.holds h SET order_id = o_order[n.op] FROM unnest(n_op) n(op)
-            WHERE v_out[n.op] = 0 AND h.id = o_hold[n.op];
     END IF;
 
-    -- Do not record retryable outcomes, so that the request can be retried with the same key.
-    IF ledger.outcome('order_locked') = ANY (v_out) OR ledger.outcome('limit_busy') = ANY (v_out) THEN
-        DELETE FROM ledger.idempotency x USING unnest(o_w, o_scope, o_key) WITH ORDINALITY o(w, scope, key, i)
-         WHERE v_out[o.i] IN (ledger.outcome('order_locked'), ledger.outcome('limit_busy')) AND o.key <> c_none
-           AND x.scope = o.scope AND x.key = o.key AND x.part = w_part[o.w] AND x.seq = w_seq[o.w];
+    -- Store the new keys that no hold's row contains. A retryable outcome is not stored, so that the request can be
+    -- retried with the same key.
+    IF c_keys > 0 AND NOT (v_compact AND n_hold = cardinality(o_kind) AND v_out = v_fresh) THEN
+        INSERT INTO ledger.idempotency(scope, key, fingerprint, part, seq, row_no, kind, hold, order_id, refused,
+            expires_at)
+            SELECT o_scope[i], o_key[i], o_fingerprint[i], w_part[o_w[i]], w_seq[o_w[i]], i - w_lo[o_w[i]], o_kind[i],
+                   o_hold[i], nullif(o_order[i], c_none), o_refused[i], p_now + interval '24 hours'
+              FROM generate_subscripts(o_key, 1) i
+             WHERE o_key[i] <> c_none AND v_fresh[i] = 0
+               AND v_out[i] NOT IN (ledger.outcome('order_locked'), ledger.outcome('limit_busy'))
+               AND NOT (v_compact AND o_kind[i] = ledger.kind('hold') AND v_out[i] = 0);
     END IF;
 
     -- Append one hash-chained row per partition, and update each partition row once.
     v_bytes := ledger.int2s(v_out);
     WITH b AS (
         INSERT INTO ledger.flush_batches(part, seq, epoch, batch, digest, outcomes, prev_hash, hash, source_addr)
-            SELECT w.part, w.seq, w.epoch, p_batch, w.digest, x.o, w.prev,
-                   sha256('ticketrush/batch/v1'::bytea || int4send(w.part) || int8send(w.seq) || int8send(w.epoch)
-                       || uuid_send(p_batch) || w.prev || w.digest || x.o), inet_client_addr()
-              FROM unnest(w_part, w_seq, w_epoch, w_lo, w_hi, w_digest, v_prev, v_status) w(part, seq, epoch, lo, hi,
-                  digest, prev, status),
-                   LATERAL (SELECT substr(v_bytes, 2 * w.lo - 1, 2 * (w.hi - w.lo + 1)) AS o) x
-             WHERE w.status = 1
+            SELECT w_part[i], w_seq[i], w_epoch[i], p_batch, w_digest[i], x.o, v_prev[i],
+                   sha256('ticketrush/batch/v1'::bytea || int4send(w_part[i]) || int8send(w_seq[i])
+                       || int8send(w_epoch[i]) || uuid_send(p_batch) || v_prev[i] || w_digest[i] || x.o),
+                   inet_client_addr()
+              FROM generate_subscripts(w_part, 1) i,
+                   LATERAL (SELECT substr(v_bytes, 2 * w_lo[i] - 1, 2 * (w_hi[i] - w_lo[i] + 1)) AS o) x
+             WHERE v_status[i] = 1
             RETURNING part, seq, hash)
     UPDATE ledger.part p SET applied_seq = b.seq, head_hash = b.hash FROM b WHERE p.part = b.part;
 

@@ -46,13 +46,18 @@ DECLARE
     v_same boolean;
 BEGIN
     IF p_key = c_none THEN RETURN 0; END IF;
-    INSERT INTO ledger.idempotency(scope, key, fingerprint, part, seq, row_no, kind, hold, order_id, refused,
-        expires_at)
-        VALUES (p_scope, p_key, p_fingerprint, p_part, 0, 0, p_kind, p_hold, nullif(p_order, c_none), p_refused,
-            p_now + interval '24 hours') ON CONFLICT DO NOTHING;
-    IF FOUND THEN RETURN 0; END IF;
-    SELECT x.fingerprint = p_fingerprint INTO v_same FROM ledger.idempotency x
-        WHERE x.scope = p_scope AND x.key = p_key;
+    PERFORM pg_advisory_xact_lock(ledger.key_lock(p_scope, p_key));
+    SELECT x.fingerprint = p_fingerprint INTO v_same FROM ledger.idempotency x WHERE x.scope = p_scope AND x.key = p_key
+     UNION ALL
+    SELECT h.request_fingerprint = p_fingerprint FROM ledger.holds h
+     WHERE h.request_key = p_key AND h.request_scope = p_scope;
+    IF NOT FOUND THEN
+        INSERT INTO ledger.idempotency(scope, key, fingerprint, part, seq, row_no, kind, hold, order_id, refused,
+            expires_at)
+            VALUES (p_scope, p_key, p_fingerprint, p_part, 0, 0, p_kind, p_hold, nullif(p_order, c_none), p_refused,
+                p_now + interval '24 hours');
+        RETURN 0;
+    END IF;
     RETURN CASE WHEN v_same THEN ledger.outcome('replay') ELSE ledger.outcome('key_reused') END;
 END $$;
 

@@ -55,7 +55,7 @@ func Tickets(ctx context.Context, l *ledger.DB, outside []OutsideTicket) (*Check
 
 // outsideBreak describes how a ticket differs from the ledger, or returns "" if it matches.
 func outsideBreak(r *db.TicketsOutsideRow) string {
-	seat := fmt.Sprintf("seat %s of event %s", r.Label.String, r.Slug.String)
+	seat := fmt.Sprintf("seat %s of event %s", r.Label, r.Slug.String)
 	switch {
 	case r.Found && r.VoidedAt.Valid:
 		return fmt.Sprintf("%s: it was voided at %s", seat, r.VoidedAt.Time.UTC().Format(time.RFC3339))
@@ -65,12 +65,12 @@ func outsideBreak(r *db.TicketsOutsideRow) string {
 		return "the ledger has it for another seat or event than its code says: is the code of this system?"
 	case !r.Slug.Valid:
 		return "the ledger has neither the ticket nor its event"
-	case !r.Label.Valid:
+	case r.Label == "":
 		return fmt.Sprintf("the ledger does not have it, and event %s has no such seat: was the place of an area sold "+
 			"after the time of the restore?", r.Slug.String)
 	}
 	now := "free: take it off sale for the holder of the ticket"
-	switch r.State.Int16 {
+	switch r.State {
 	case 1:
 		now = fmt.Sprintf("held by hold %s", r.Hold.UUID)
 	case 2:

@@ -5,6 +5,8 @@ import (
 	"slices"
 
 	"github.com/google/uuid"
+
+	"ticketrush/ledger/db"
 )
 
 // Kinds of movements that begin and end a sale.
@@ -126,11 +128,18 @@ func (y *replay) compareSale(found *tally, s *saleRecord) {
 	y.seats[s.seatKey] = now
 }
 
-// reportMissing reports replayed seats and sales that have no row.
-func (y *replay) reportMissing(seats, sales *tally) {
+// reportMissing reports replayed seats and sales that have no row. A unit of one of the areas needs none if it was held
+// and then freed, without a pin.
+func (y *replay) reportMissing(seats, sales *tally, areas []db.AreasOfPartsRow) {
+	isArea := make(map[db.AreasOfPartsRow]bool, len(areas))
+	for _, a := range areas {
+		isArea[a] = true
+	}
 	var gone, unsold []seatKey
 	for key, now := range y.seats {
 		switch {
+		case now.row == nil && now.state == 0 && now.ver == 2 &&
+			isArea[db.AreasOfPartsRow{Event: key.event, Segment: key.seat.Segment()}]:
 		case now.row == nil:
 			gone = append(gone, key)
 		case now.row.state == stateSold && !now.live:

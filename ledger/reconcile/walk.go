@@ -188,7 +188,11 @@ func (w *walk) compare(ctx context.Context, first, last int32) error {
 	}); err != nil {
 		return err
 	}
-	w.replay.reportMissing(w.seats, w.sales)
+	areas, err := w.r.q.AreasOfParts(ctx, first, last)
+	if err != nil {
+		return err
+	}
+	w.replay.reportMissing(w.seats, w.sales, areas)
 	return nil
 }
 

@@ -61,7 +61,8 @@ func openLedger(ctx context.Context, dsn string) (*ledger.DB, error) {
 
 type migrateCommand struct {
 	ledgerFlags
-	DryRun bool `help:"List the pending migrations without applying them. The exit code is 1 if there are any."`
+	DryRun   bool `xor:"mode" help:"List the pending migrations without applying them. The exit code is 1 if there are any."`
+	Finalize bool `xor:"mode" help:"Also raise the ledger's format level, once all nodes are upgraded. Older versions can then no longer use the ledger."`
 }
 
 // Run applies the pending migrations.
@@ -82,6 +83,25 @@ func (m *migrateCommand) Run(ctx context.Context, con console) error {
 	}
 	if len(done) == 0 {
 		fmt.Fprintln(con.out, "the schema is up to date")
+	}
+	if m.Finalize {
+		return finalize(ctx, con, dsn)
+	}
+	return nil
+}
+
+// finalize raises the ledger's format level.
+func finalize(ctx context.Context, con console, dsn string) error {
+	raised, err := ledger.Finalize(ctx, dsn)
+	switch {
+	case errors.Is(err, ledger.ErrOldNodes):
+		return err
+	case err != nil:
+		return migrateError(err)
+	case raised:
+		fmt.Fprintf(con.out, "raised the format level to %d\n", ledger.FormatLevel)
+	default:
+		fmt.Fprintln(con.out, "the format level is up to date")
 	}
 	return nil
 }

@@ -56,7 +56,7 @@ func (n *testNode) startReleased(t *testing.T) (stop func()) {
 
 // The last release has no code for the halt or the quarantine, so only the SQL functions enforce them.
 func TestReleasedNodeObeysHaltAndQuarantine(t *testing.T) {
-	ctx, n := t.Context(), newTestNode(t)
+	ctx, n := t.Context(), newMigratedNode(t)
 	n.addSettings("sandbox = true\n")
 	db, err := ledger.Open(ctx, n.dsn, ledger.Options{})
 	check(t, err)

@@ -29,8 +29,13 @@ type testNode struct {
 // newTestNode prepares a ledger, key files and an API key. It does not start the node.
 func newTestNode(t testing.TB) *testNode {
 	t.Helper()
-	server := ledgertest.StartServer(t)
-	n := &testNode{t: t, dir: t.TempDir(), dsn: server.DSN("postgres"), addr: [3]string(freeport.Addrs(3))}
+	return newTestNodeOn(t, ledgertest.StartServer(t).DSN("postgres"))
+}
+
+// newTestNodeOn is newTestNode with an existing ledger.
+func newTestNodeOn(t testing.TB, dsn string) *testNode {
+	t.Helper()
+	n := &testNode{t: t, dir: t.TempDir(), dsn: dsn, addr: [3]string(freeport.Addrs(3))}
 	for kind, name := range map[string]string{"new": "secrets", "internal": "internal"} {
 		if code, _, errs := stockd(t, "keys", kind, "--out", n.file(name)); code != 0 {
 			t.Fatal(errs)
@@ -40,7 +45,7 @@ func newTestNode(t testing.TB) *testNode {
 api_addr = "`+n.addr[0]+`"
 internal_addr = "`+n.addr[1]+`"
 gossip_addr = "`+n.addr[2]+`"
-postgres = "`+server.DSN("postgres")+`"
+postgres = "`+dsn+`"
 secrets_file = "`+n.file("secrets")+`"
 room_keys_file = "`+n.file("secrets")+`"
 internal_key_file = "`+n.file("internal")+`"

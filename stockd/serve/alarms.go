@@ -3,6 +3,7 @@ package serve
 import (
 	"context"
 	"fmt"
+	"strings"
 	"time"
 
 	"ticketrush/ledger"
@@ -39,6 +40,23 @@ func (s *status) addWarnings(ctx context.Context, out *admin.Status) {
 	for _, text := range warnings {
 		out.Alarms = append(out.Alarms, admin.Alarm{Level: "warning", Text: text, Since: s.started})
 	}
+}
+
+// addFormat adds an alarm while the ledger has an old format level. A failed query adds none.
+func (s *status) addFormat(ctx context.Context, out *admin.Status) {
+	ctx, cancel := context.WithTimeout(ctx, warningsTimeout)
+	defer cancel()
+	format, err := s.node.Ledger().Format(ctx)
+	if err != nil || format.Level >= ledger.FormatLevel {
+		return
+	}
+	remedy := "All running nodes support it. Run stockd migrate --finalize once you no longer need to roll back."
+	if len(format.OldNodes) > 0 {
+		remedy = "Upgrade " + strings.Join(format.OldNodes, ", ") + " first."
+	}
+	out.Alarms = append(out.Alarms, admin.Alarm{Level: "warning", Since: s.started, Do: remedy,
+		Text: fmt.Sprintf("The upgrade is not finalized: the ledger has format level %d, and level %d is available.",
+			format.Level, ledger.FormatLevel)})
 }
 
 // resetShownFor is how long the admin status shows an alarm after a node has reloaded its inventory. That alarm needs

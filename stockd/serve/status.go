@@ -120,6 +120,7 @@ func (s *status) addCluster(ctx context.Context, own *node.Status, out *admin.St
 		}
 	}
 	s.addWarnings(ctx, out)
+	s.addFormat(ctx, out)
 	s.addDeadCalls(ctx, out)
 	if text, waited := s.mail.Alarm(); text != "" {
 		out.Alarms = append(out.Alarms, admin.Alarm{Level: "warning", Text: text, Since: now.Add(-waited),

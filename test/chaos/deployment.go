@@ -9,6 +9,7 @@ import (
 	"net"
 	"net/http"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strconv"
 	"strings"
@@ -17,6 +18,7 @@ import (
 	"ticketrush/client"
 	"ticketrush/client/shop"
 	"ticketrush/internal/pgtest"
+	"ticketrush/ledger"
 	"ticketrush/stockd/demo"
 )
 
@@ -126,6 +128,17 @@ func start(ctx context.Context, o Options, needs requirement) (d *deployment, er
 	return d, err
 }
 
+// migrateFrom creates the ledger with an older program and then migrates it, so that it keeps that version's format.
+func migrateFrom(ctx context.Context, program, dsn string) error {
+	create := exec.CommandContext(ctx, program, "migrate")
+	create.Env = []string{"STOCKD_POSTGRES=" + dsn}
+	if out, err := create.CombinedOutput(); err != nil {
+		return fmt.Errorf("%s migrate: %w: %s", program, err, out)
+	}
+	_, err := ledger.Migrate(ctx, dsn)
+	return err
+}
+
 // nodeSettings returns a node's configuration. It includes a state file, an additional way to detect lost commits, only
 // if the deployment loses none. That tests that the file causes no false halt of sales, and that a real loss is
 // detected without it.
@@ -168,6 +181,7 @@ func (d *deployment) prepare(ctx context.Context, run Options, o *demo.Options, 
 				errUnsupported)
 		}
 		d.before = [nodes]bool{true, true, true}
+		o.Migrate = func(ctx context.Context, dsn string) error { return migrateFrom(ctx, run.Before, dsn) }
 		o.NodeExecutable = func(node int) string {
 			if d.before[node] {
 				return run.Before

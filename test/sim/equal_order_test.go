@@ -322,8 +322,10 @@ func (p *pair) dump() (text string) {
 		}, int32(ref.Event), int32(ref.Segment))
 		p.rows(`SELECT s.seat, s.state, s.ver, s.type, s.hold, s.generation, s.order_id, s.attempt, EXISTS (SELECT 1
 			FROM ledger.sales x
-			WHERE x.event = s.event AND x.seat = s.seat AND x.ended_seq IS NULL) FROM ledger.seats s WHERE s.event = $1 AND
-				s.segment = $2 AND s.ver > 0 ORDER BY s.seat`,
+			WHERE x.event = s.event AND x.seat = s.seat AND x.ended_seq IS NULL)
+			FROM (SELECT event, segment, seat, state, ver, type, hold, generation, order_id, attempt FROM ledger.seats UNION ALL
+				SELECT event, segment, seat, state, ver, type, hold, generation, NULL, 0 FROM ledger.v_listed_units) s
+			WHERE s.event = $1 AND s.segment = $2 AND s.ver > 0 ORDER BY s.seat`,
 			func(r *sql.Rows) error {
 				var seat int64
 				var state, ver, kind, generation, attempt int

@@ -132,13 +132,21 @@ func compareLedgers(t *testing.T, mostly stepMix, musts []string) {
 		run++
 		p := &pair{T: rt, db: db, lane: lane, ctx: t.Context(), mostly: mostly, run: run, seen: seen,
 			engines: map[stock.SegmentNo]*stock.Segment{}, sessions: map[string]int64{}}
+		p.setFormat(ledger.FormatLevel)
 		p.begin()
 		if mostly == mostlyRefunds {
 			for range rapid.IntRange(1, 3).Draw(rt, "orders") {
 				p.buyOrder(rapid.Bool().Draw(rt, "late"))
 			}
 		}
-		for range rapid.IntRange(30, 160).Draw(rt, "steps") {
+		steps := rapid.IntRange(30, 160).Draw(rt, "steps")
+		oldSteps := steps * rapid.IntRange(0, 3).Draw(rt, "thirds at format level 1") / 3
+		for i := range steps {
+			if i == 0 && oldSteps > 0 {
+				p.setFormat(1)
+			} else if i == oldSteps {
+				p.setFormat(ledger.FormatLevel)
+			}
 			p.step()
 		}
 		p.compareRows()
@@ -146,6 +154,9 @@ func compareLedgers(t *testing.T, mostly stepMix, musts []string) {
 	}
 	testkit.CheckCovering(t, musts, seen, check)
 }
+
+// setFormat sets the format level in Postgres. No result depends on it, so the simulated ledger has none.
+func (p *pair) setFormat(level int32) { p.must(p.db.FormatSet(p.ctx, level)) }
 
 func (p *pair) must(err error) {
 	p.Helper()

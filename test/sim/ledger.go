@@ -330,6 +330,9 @@ func (l *Ledger) loadSegment(s *segmentRow) owner.StoredSegment {
 		}
 		if s.area {
 			out.NextUnit = max(out.NextUnit, i+1)
+			if seat.State == stock.Available {
+				continue
+			}
 		}
 		if h := l.holds[seat.Hold]; h != nil && h.wide() {
 			legs[seat.Hold] = true

@@ -1,0 +1,116 @@
+package ledger_test
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/google/uuid"
+	"github.com/lib/pq"
+
+	"ticketrush/internal/testkit/ledgertest"
+	"ticketrush/stockd/stock"
+)
+
+// BenchmarkSaleFlush measures the time and the WAL of the flushes that a sale produces, with fsync on: holds of one
+// unit, holds of two seats, and purchases of two seats. A flush of purchases has a hold, an order, a pin and a sale
+// for each.
+func BenchmarkSaleFlush(b *testing.B) {
+	l := &saleLoad{bench: newBench(b, ledgertest.StartServer(b).DSN("postgres")), scope: uuid.New(), seats: testSeats}
+	l.exec(`UPDATE ledger.segments SET opened = 10000000, capacity = 10000000`)
+	for _, load := range []struct {
+		name  string
+		sizes []int
+		next  func(size int) []stock.Op
+	}{
+		{"units", []int{1, 24}, l.unitHolds},
+		{"seats", []int{1, 24}, l.seatHolds},
+		{"purchases", []int{1, 8}, l.purchases},
+	} {
+		for _, size := range load.sizes {
+			b.Run(fmt.Sprintf("%s=%d", load.name, size), func(b *testing.B) { l.measure(b, size, load.next) })
+		}
+	}
+}
+
+// saleLoad generates the operations of a sale that never runs out of stock.
+type saleLoad struct {
+	*bench
+	scope        uuid.UUID
+	units, taken int           // units and seats that have been held
+	seats        int           // seats that have a row
+	buyers       [3][]stock.Op // the holds of the purchases that await their order, pin and sale
+}
+
+func (l *saleLoad) measure(b *testing.B, size int, next func(int) []stock.Op) {
+	const position = `SELECT (pg_current_wal_insert_lsn() - '0/0')::bigint`
+	var times []time.Duration
+	wal := 0
+	for b.Loop() {
+		f := l.batch(next(size)...)
+		wal -= l.queryInt(position)
+		start := time.Now()
+		outcomes := l.send(f)
+		times = append(times, time.Since(start))
+		wal += l.queryInt(position)
+		if slices.Max(outcomes) != applied {
+			b.Fatalf("outcomes %v", outcomes)
+		}
+	}
+	slices.Sort(times)
+	b.ReportMetric(0, "ns/op")
+	b.ReportMetric(millis(times, 50), "p50-ms")
+	b.ReportMetric(float64(wal/len(times)/size), "WAL-B/item")
+}
+
+func (l *saleLoad) keyedHold(seats ...stock.SeatID) stock.Op {
+	_, op := l.hold(seats...)
+	op = keyed(op)
+	op.Request.Scope = l.scope
+	return op
+}
+
+func (l *saleLoad) unitHolds(size int) (ops []stock.Op) {
+	for range size {
+		l.units++
+		ops = append(ops, l.keyedHold(unitID(l.units)))
+	}
+	return ops
+}
+
+func (l *saleLoad) seatHolds(size int) (ops []stock.Op) {
+	if l.taken+2*size > l.seats {
+		l.exec(`INSERT INTO ledger.seats(event, seat, segment, label, category)
+			SELECT $1, $2::bigint + i, $3, 'B-' || $2::bigint + i, 0 FROM generate_series(0, 499) i`, l.event, seatID(l.seats),
+			testSegment)
+		l.seats += 500
+	}
+	for range size {
+		ops = append(ops, l.keyedHold(seatID(l.taken), seatID(l.taken+1)))
+		l.taken += 2
+	}
+	return ops
+}
+
+// purchases starts size purchases and advances all earlier ones by one step. An order has the ID of its hold.
+func (l *saleLoad) purchases(size int) []stock.Op {
+	holds := l.seatHolds(size)
+	ops := slices.Clone(holds)
+	for step, buyers := range l.buyers {
+		var orders []uuid.UUID
+		for _, h := range buyers {
+			orders = append(orders, h.Hold)
+			seats := []stock.SeatID{h.Moves[0].Seat, h.Moves[1].Seat}
+			ops = append(ops, []stock.Op{keyed(l.openOrderOp(h.Hold, h.Hold, seats...)),
+				l.orderOp(pin, h.Hold, h.Hold, held, paying, seats...),
+				l.orderOp(sell, h.Hold, h.Hold, paying, sold, seats...)}[step])
+		}
+		if step > 0 {
+			l.exec(`SELECT ledger.order_move(id, $2::smallint, $2::smallint + 1::smallint, $3, 1, '', now(), now())
+				FROM unnest($1::uuid[]) id`, pq.Array(orders), step, []string{1: "pay_start", 2: "pay_ok"}[step])
+		}
+	}
+	l.buyers = [3][]stock.Op{holds, l.buyers[0], l.buyers[1]}
+	return ops
+}
