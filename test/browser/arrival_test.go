@@ -23,6 +23,11 @@ import (
 // bundle is the file with the waiting page's scripts and English messages.
 const bundle = "bundle.en.js"
 
+// importModule returns a JavaScript expression that imports a separate copy of one of the bundle's modules.
+func importModule(name string) string {
+	return `import(new URL('` + name + `', document.querySelector('#wr-bundle').src))`
+}
+
 // releasedFile returns the path of a file of the last release; see scripts/released.sh.
 func releasedFile(t *testing.T, name string) string {
 	t.Helper()

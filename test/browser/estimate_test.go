@@ -15,9 +15,8 @@ func TestRoomShowsTheServersEstimate(t *testing.T) {
 	ada := newFan(t, startChromium(t), "Ada", 0)
 	ada.do("open the page", chromedp.Navigate(e.url+"/buy/"))
 	ada.until("load the page's modules", `(() => {
-		const load = (name) => import(new URL(name, document.querySelector('#wr-bundle').src));
 		if (document.querySelector('#actions').hidden) return false;
-		window.loading ||= Promise.all([load('line.js'), load('view.js')]).then(([line, view]) => {
+		window.loading ||= Promise.all([`+importModule("line.js")+`, `+importModule("view.js")+`]).then(([line, view]) => {
 			window.shown = (state, rank) => {
 				const doc = {state: 'open', frontier: {main: '1000'}, histogram: [['0', 0], ['2000', 2000]],
 					backlog: [['0', 0], ['100', 100]], waits: [[[100, 100], [300, 500]], []],

@@ -17,8 +17,7 @@ func TestRoomEstimateUsesShowRate(t *testing.T) {
 	ada := newFan(t, startChromium(t), "Ada", 0)
 	ada.do("open the page", chromedp.Navigate(e.url+"/buy/"))
 	ada.until("load line.js", `(() => {
-		const file = performance.getEntriesByType('resource').find((r) => r.name.includes('line.js'));
-		if (file && !window.loading) window.loading = import(file.name).then((m) => { window.line = m; });
+		window.loading ||= `+importModule("line.js")+`.then((m) => { window.line = m; });
 		return Boolean(window.line);
 	})()`)
 	ada.until("compute the queue's speed",

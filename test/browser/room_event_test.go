@@ -63,7 +63,7 @@ func TestRoomShowsEventAndEstimate(t *testing.T) {
 		"inside: 600": "as soon as someone leaves", "": "Any second now.", "stock: {left: 0}": "a few at a time",
 		"rate: 0.01": "a few at a time",
 	} {
-		if got := eval[string](ada, `import(document.querySelector('link[href$="view.js"]').href).then((view) => {
+		if got := eval[string](ada, importModule("view.js")+`.then((view) => {
 			view.show('next', {ahead: 0, wait: 0, asks: false, doc: {inside: 7, max_active: 600, rate: 4, `+doc+`}});
 			return document.querySelector('#lead').textContent; })`); !strings.Contains(got, want) {
 			t.Errorf("next in line, with %q: %s", doc, got)
