@@ -27,6 +27,8 @@ const (
 	arrivalWorkers = 16
 	// arrivalsPerTurn is the number of arrivals at one server before the other has its turn.
 	arrivalsPerTurn = 400
+	// arrivalTurns is the number of turns in one iteration, which must be enough for a median.
+	arrivalTurns = 30
 	// waitingVisitors is the number of connections that stay open and poll.
 	waitingVisitors = 5000
 )
@@ -146,7 +148,7 @@ func (s *tlsServer) startMeter(b *testing.B, prefix string) (report func(operati
 	cpu, sent, received := s.cpuTime(), s.sent.Load(), s.received.Load()
 	return func(operations int) {
 		n := float64(operations)
-		b.ReportMetric(0, "ns/op") // an iteration is a whole turn
+		b.ReportMetric(0, "ns/op") // an iteration has many operations
 		b.ReportMetric(float64((s.cpuTime()-cpu).Microseconds())/n, prefix+"cpu-µs")
 		b.ReportMetric(float64(s.sent.Load()-sent)/n, prefix+"sent-B")
 		b.ReportMetric(float64(s.received.Load()-received)/n, prefix+"received-B")
@@ -194,9 +196,11 @@ func benchmarkDirectArrivals(b *testing.B) {
 	runAlternating(0, runOurs, runBare) // warm-up
 	reportOurs, reportBare := ours.startMeter(b, ""), bare.startMeter(b, "bare-")
 	var oursRates, bareRates, ratios []float64
-	for turn := 0; b.Loop(); turn++ {
-		o, p := runAlternating(turn, runOurs, runBare)
-		oursRates, bareRates, ratios = append(oursRates, o), append(bareRates, p), append(ratios, o/p)
+	for b.Loop() {
+		for turn := range arrivalTurns {
+			o, p := runAlternating(turn, runOurs, runBare)
+			oursRates, bareRates, ratios = append(oursRates, o), append(bareRates, p), append(ratios, o/p)
+		}
 	}
 	reportOurs(len(ratios) * arrivalsPerTurn)
 	reportBare(len(ratios) * arrivalsPerTurn)
