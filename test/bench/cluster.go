@@ -27,7 +27,8 @@ type cluster struct {
 	generation int                  // numbers the seated event; each refill creates a new one
 }
 
-func startCluster(ctx context.Context, o Options, program, label string, nodes, port int) (*cluster, error) {
+func startCluster(ctx context.Context, o Options, program, label string, nodes, port int,
+	changes ...func(*demo.Options)) (*cluster, error) {
 	c := &cluster{label: label, charts: map[*workload]string{}}
 	ports := demo.Ports{Site: port}
 	for i := range nodes {
@@ -35,8 +36,7 @@ func startCluster(ctx context.Context, o Options, program, label string, nodes, 
 		ports.Gossip = append(ports.Gossip, port+20+i)
 		ports.Internal = append(ports.Internal, port+30+i)
 	}
-	var err error
-	c.Demo, err = demo.Start(ctx, demo.Options{
+	options := demo.Options{
 		Executable: program, NoEdge: true, Nodes: nodes, Ports: ports, Out: o.Out, Event: area.event,
 		Migrate: func(ctx context.Context, dsn string) error { // each version is measured with its own SQL
 			migrate := exec.CommandContext(ctx, program, "migrate")
@@ -50,8 +50,12 @@ func startCluster(ctx context.Context, o Options, program, label string, nodes, 
 			c.ops = shop.New(shop.Options{URL: p.API, Key: p.APIKey})
 			return errors.Join(c.putOnSale(ctx, area), c.putOnSale(ctx, limited))
 		},
-	})
-	if err != nil {
+	}
+	for _, change := range changes {
+		change(&options)
+	}
+	var err error
+	if c.Demo, err = demo.Start(ctx, options); err != nil {
 		return nil, err
 	}
 	c.api = c.Demo.Ready().API

@@ -129,15 +129,19 @@ func readUsage(ctx context.Context, all []seller) ([]usage, error) {
 	sleepUntil(ctx, time.Now().Add(statisticsDelay))
 	totals := make([]usage, len(all))
 	for i, s := range all {
-		db, err := sql.Open("postgres", s.DSN())
-		if err != nil {
-			return nil, err
-		}
-		err = db.QueryRowContext(ctx, `SELECT xact_commit, pg_current_wal_lsn() - '0/0' FROM pg_stat_database
-			WHERE datname = current_database()`).Scan(&totals[i].transactions, &totals[i].wal)
-		if err = errors.Join(err, db.Close()); err != nil {
+		if err := queryRow(ctx, s.DSN(), `SELECT xact_commit, pg_current_wal_lsn() - '0/0' FROM pg_stat_database
+			WHERE datname = current_database()`, &totals[i].transactions, &totals[i].wal); err != nil {
 			return nil, err
 		}
 	}
 	return totals, nil
+}
+
+// queryRow runs a query on a new connection, and scans its only row.
+func queryRow(ctx context.Context, dsn, query string, into ...any) error {
+	db, err := sql.Open("postgres", dsn)
+	if err != nil {
+		return err
+	}
+	return errors.Join(db.QueryRowContext(ctx, query).Scan(into...), db.Close())
 }

@@ -30,9 +30,11 @@ func run(ctx context.Context) (err error) {
 	flag.StringVar(&o.Stockd, "stockd", "bin/stockd", "path of stockd")
 	flag.StringVar(&o.Before, "before", "", "path of another stockd version to compare with, on its own schema")
 	flag.StringVar(&o.Only, "only", "", "run only this workload: area, seats or limited")
-	flag.StringVar(&o.Caddy, "caddy", "bin/caddy", "path of the edge's binary, for -growth")
+	flag.StringVar(&o.Caddy, "caddy", "bin/caddy", "path of the edge's binary, for -growth and -rush")
 	growth := flag.Bool("growth", false, "compare a typical deployment with one ten times as large, without peers")
 	flag.IntVar(&o.Purchases, "purchases", 0, "compare whole purchases instead of holds, in trials of this many")
+	mails := flag.Int("mails", 0, "measure this many ticket mails instead, during and after a rush")
+	fans := flag.Int("rush", 0, "measure the CPU time and memory of the demo's rush instead, with this many fans")
 	flag.StringVar(&o.Redis, "redis-server", "redis-server", "path of redis-server")
 	flag.IntVar(&o.Rounds, "rounds", 15, "number of trials per system")
 	flag.DurationVar(&o.Turn, "turn", bench.TurnMax/5, "duration of one trial; many short trials average out a noisy host")
@@ -63,10 +65,14 @@ func run(ctx context.Context) (err error) {
 			return err
 		}
 	}
-	if *growth {
+	switch {
+	case *growth:
 		return bench.Growth(ctx, o, os.Stdout)
-	}
-	if o.Purchases != 0 {
+	case *mails != 0:
+		return bench.Mails(ctx, o, *mails, os.Stdout)
+	case *fans != 0:
+		return bench.Rushes(ctx, o, *fans, os.Stdout)
+	case o.Purchases != 0:
 		return bench.Purchases(ctx, o, os.Stdout)
 	}
 	return bench.Run(ctx, o, os.Stdout)
