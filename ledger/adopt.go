@@ -11,6 +11,7 @@ import (
 	"github.com/google/uuid"
 
 	"ticketrush/ledger/db"
+	"ticketrush/ledger/internal/bulk"
 	"ticketrush/stockd/order/steps"
 	"ticketrush/stockd/stock"
 )
@@ -116,6 +117,7 @@ func (a *Adopter) run(ctx context.Context, event uuid.UUID, subject string,
 	err = a.writer.inRecoveryTx(ctx, func(tx *sql.Tx) error {
 		t := &adoption{Adopter: a, tx: tx, q: &DB{Queries: db.New(tx)}, eventUID: event,
 			segments: map[stock.SegmentNo]db.AdoptionSegmentsRow{}, fences: map[int32]*db.AdoptionFenceRow{}}
+		t.q.bulk = bulk.New(t.q.Queries, nil)
 		if err := t.begin(ctx); err != nil {
 			return err
 		}

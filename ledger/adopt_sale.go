@@ -43,7 +43,8 @@ func (a *adoption) adoptSale(ctx context.Context, sale *LostSale, ticket *LostTi
 			return Adopted{}, err
 		}
 	}
-	if _, err := a.q.Queries.PaymentNamed(ctx, p.Provider, p.ProviderRef, sale.Alias, p.ID); err != nil {
+	if _, err := a.q.PaymentNamed(ctx, p.Provider, p.ProviderRef, sale.Alias, p.ID); err != nil &&
+		!errors.Is(err, ErrNotFound) {
 		return Adopted{}, err
 	}
 	if err := a.q.AdoptionKeepPayment(ctx, p.ID, a.now); err != nil {

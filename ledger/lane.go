@@ -55,10 +55,18 @@ func (lane *Lane) Flush(f *owner.Batch) ([]owner.WorkResult, error) {
 		return nil, err
 	}
 	var response []byte
+	defer lane.ledger.turns.Take(countOps(f))()
 	if err := lane.call(args, &response); err != nil {
 		return nil, lane.classifyError(f, err)
 	}
 	return decodeResults(f, response)
+}
+
+func countOps(f *owner.Batch) (n int) {
+	for i := range f.Works {
+		n += len(f.Works[i].Ops)
+	}
+	return n
 }
 
 // call runs ledger.flush. The response is valid only if the rows close cleanly, since an error may follow the row.
@@ -104,10 +112,7 @@ func (lane *Lane) classifyError(f *owner.Batch, err error) error {
 // decodeResults parses the response of ledger.flush: an int2 status for each work, then an int2 outcome for each
 // operation.
 func decodeResults(f *owner.Batch, response []byte) ([]owner.WorkResult, error) {
-	ops := 0
-	for i := range f.Works {
-		ops += len(f.Works[i].Ops)
-	}
+	ops := countOps(f)
 	if len(response) != 2*(len(f.Works)+ops) {
 		return nil, fmt.Errorf("%w: the flush of %d works and %d operations returned %d bytes", ErrUnknown,
 			len(f.Works), ops, len(response))

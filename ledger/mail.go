@@ -1,6 +1,12 @@
 package ledger
 
-import "ticketrush/ledger/db"
+import (
+	"context"
+
+	"github.com/google/uuid"
+
+	"ticketrush/ledger/db"
+)
 
 type (
 	// Mail is a leased row of the mail outbox.
@@ -8,3 +14,9 @@ type (
 	// MailRequest is a rate-limited request to resend an order's tickets.
 	MailRequest = db.MailAgainParams
 )
+
+// MailOfOrder returns an order's encrypted contact and the state of its latest ticket mail, which is empty if there is
+// none. It returns ErrNotFound if the order has no contact.
+func (l *DB) MailOfOrder(ctx context.Context, order uuid.UUID) (db.MailsOfOrdersRow, error) {
+	return l.bulk.Mail(ctx, order)
+}

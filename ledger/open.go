@@ -11,8 +11,10 @@ import (
 
 	"github.com/lib/pq"
 
+	"ticketrush/internal/batch"
 	"ticketrush/internal/pgconn"
 	"ticketrush/ledger/db"
+	"ticketrush/ledger/internal/bulk"
 )
 
 // Options configures Open. The zero value is suitable for production.
@@ -43,6 +45,8 @@ type DB struct {
 	// Queries runs single prepared statements and returns this package's errors. A DB method with the same name as a query
 	// wraps that query.
 	*db.Queries
+	bulk   *bulk.Queries // the batched queries
+	turns  *batch.Turns
 	config pq.Config
 	group  *pgconn.Group
 	pool   *sql.DB
@@ -65,13 +69,14 @@ func Open(ctx context.Context, dsn string, options Options) (*DB, error) {
 	if err != nil {
 		return nil, err
 	}
-	l := &DB{config: config, group: pgconn.NewGroup()}
+	l := &DB{config: config, group: pgconn.NewGroup(), turns: batch.NewTurns()}
 	pooled := poolOptions(config, cmp.Or(options.Timeout, defaultTimeout))
 	size := cmp.Or(options.Connections, DefaultConnections)
 	l.pool = l.group.Open(pooled, size)
 	l.yield = (&yieldingPool{pool: l.pool, size: size}).yield
 	l.pool.SetConnMaxLifetime(connectionLifetime)
 	l.Queries = db.New(errorMapper{newStatementCache(l.pool, l.group.Wait)})
+	l.bulk = bulk.New(l.Queries, l.turns)
 	pooled.Probe, pooled.OnFull = true, l.yield
 	probe := l.group.Open(pooled, 1)
 	l.sessions = db.New(errorMapper{newStatementCache(probe, nil)})
@@ -111,6 +116,14 @@ func (l *DB) checkServer(ctx context.Context, options Options) error {
 // Connections returns the group that tracks all of the ledger's Postgres connections and resets them together after a
 // failure. It includes the pool and the dedicated connections for Probe, flushes and LISTEN.
 func (l *DB) Connections() *pgconn.Group { return l.group }
+
+// Turns returns the scheduler that all batched calls to this ledger share, or nil if l is nil.
+func (l *DB) Turns() *batch.Turns {
+	if l == nil {
+		return nil
+	}
+	return l.turns
+}
 
 // SQL returns the connection pool, for reports and tests.
 func (l *DB) SQL() *sql.DB { return l.pool }

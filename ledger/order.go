@@ -20,41 +20,6 @@ type (
 	Late    = steps.LatePayment
 )
 
-// OrderGet returns an order with its lines and payments, or ErrNotFound.
-func (l *DB) OrderGet(ctx context.Context, id uuid.UUID) (Order, error) {
-	r, err := l.Queries.OrderGet(ctx, id)
-	if err != nil {
-		return Order{}, err
-	}
-	o := Order{
-		ID: r.ID, Event: r.Event, Segment: r.Segment, Part: r.Part, Hold: r.Hold, State: steps.State(r.State), Ver: r.Ver,
-		Attempt: r.Attempt, Buyer: r.BuyerRef,
-		Total: r.Total, Currency: r.Currency, HoldUntil: r.Deadline, PayingUntil: r.PayingUntil.Time, CreatedAt: r.CreatedAt,
-		HoldMaxUntil: r.MaxExpiresAt, UpdatedAt: r.UpdatedAt,
-	}
-	lines, err := l.OrderLines(ctx, o.Event, id)
-	if err != nil {
-		return Order{}, err
-	}
-	for _, x := range lines {
-		o.Lines = append(o.Lines, steps.Line{
-			OrderLine: stock.OrderLine{Seat: x.Seat, Type: x.Type, Face: x.Face, Fee: x.Fee, Tax: x.Tax}, Refund: x.Refund.UUID,
-			Label: x.Label, Category: x.Category,
-		})
-	}
-	if o.Attempt == 0 { // no payment exists before the first attempt
-		return o, nil
-	}
-	payments, err := l.PaymentsOfOrder(ctx, id)
-	if err != nil {
-		return Order{}, err
-	}
-	for _, p := range payments {
-		o.Payments = append(o.Payments, Payment(p))
-	}
-	return o, nil
-}
-
 // OrderMove changes an order's state and appends to its history. It returns false if the order is not in the expected
 // state or has a later payment attempt, and an error if the transition is not allowed.
 func (l *DB) OrderMove(ctx context.Context, id uuid.UUID, from, to steps.State, event string, attempt int32,
@@ -78,33 +43,6 @@ func (l *DB) OrderStuck(ctx context.Context, id uuid.UUID, attempt int32, reason
 		ID: id, FromState: int16(steps.Paying), ToState: int16(steps.Stuck), Event: steps.EventDeadline,
 		Attempt: attempt, Reason: reason, PayingUntil: nullTime(until), Now: now,
 	})
-}
-
-// PaidOrder is a paid order whose tickets are not issued yet. Its Payments field holds only the successful payment.
-type PaidOrder struct {
-	Order
-	EventUID   uuid.UUID
-	ValidUntil time.Time // expiry of its tickets
-}
-
-// OrdersPaid returns the orders among ids that are paid but not issued. Their lines have only Seat and Type set.
-func (l *DB) OrdersPaid(ctx context.Context, ids []uuid.UUID) (map[uuid.UUID]PaidOrder, error) {
-	rows, err := l.Queries.OrdersPaid(ctx, ids)
-	if err != nil {
-		return nil, err
-	}
-	orders := make(map[uuid.UUID]PaidOrder, len(rows))
-	for _, r := range rows {
-		o := PaidOrder{EventUID: r.Uid, ValidUntil: r.ValidUntil, Order: Order{ID: r.ID, Event: r.Event, Segment: r.Segment,
-			Hold: r.Hold, State: steps.Paid, Attempt: r.Attempt, Payments: []Payment{{ID: r.Payment, OrderID: r.ID,
-				Provider: r.Provider, ProviderRef: r.ProviderRef, Amount: r.Amount, Placed: true}}}}
-		for i := range r.Seats {
-			o.Lines = append(o.Lines, steps.Line{OrderLine: stock.OrderLine{Seat: stock.SeatID(r.Seats[i]),
-				Type: int16(r.Types[i])}})
-		}
-		orders[o.ID] = o
-	}
-	return orders, nil
 }
 
 // Results of Issue.

@@ -7,7 +7,7 @@ import (
 
 	"github.com/google/uuid"
 
-	"ticketrush/ledger/db"
+	"ticketrush/ledger/internal/bulk"
 	"ticketrush/stockd/order/steps"
 )
 
@@ -20,7 +20,10 @@ var ErrEventCancelled = errors.New("the event was cancelled")
 // steps.IllegalTransition if the hold has ended.
 func (l *DB) PaymentBegin(ctx context.Context, order uuid.UUID, maxAttempts int32, until,
 	now time.Time) (int32, error) {
-	n, err := l.Queries.PaymentBegin(ctx, order, maxAttempts, until, now)
+	n, err := l.bulk.BeginAttempt(ctx, bulk.Attempt{Order: order, MaxAttempts: maxAttempts, Until: until, Now: now})
+	if err == nil && n == 0 {
+		n, err = l.Queries.PaymentBegin(ctx, order, maxAttempts, until, now)
+	}
 	if err != nil {
 		return 0, err
 	}
@@ -40,12 +43,7 @@ func (l *DB) PaymentBegin(ctx context.Context, order uuid.UUID, maxAttempts int3
 }
 
 // PaymentInsert stores a payment that was created at its provider.
-func (l *DB) PaymentInsert(ctx context.Context, p Payment) error {
-	return l.Queries.PaymentInsert(ctx, db.PaymentInsertParams{
-		ID: p.ID, OrderID: p.OrderID, Attempt: p.Attempt, Provider: p.Provider, ProviderRef: p.ProviderRef, PayUrl: p.PayUrl,
-		Key: p.Key, Amount: p.Amount, Currency: p.Currency,
-	})
-}
+func (l *DB) PaymentInsert(ctx context.Context, p Payment) error { return l.bulk.InsertPayment(ctx, p) }
 
 // PaymentByRef returns the payment with the given provider reference, or ErrNotFound.
 func (l *DB) PaymentByRef(ctx context.Context, provider, ref string) (Payment, error) {
@@ -57,7 +55,7 @@ func (l *DB) PaymentByRef(ctx context.Context, provider, ref string) (Payment, e
 // and returns the reference that it is stored under. It records both as additional references of the payment. It
 // returns ErrNotFound if no payment matches.
 func (l *DB) PaymentNamed(ctx context.Context, provider, name, alias string, payment uuid.UUID) (string, error) {
-	ref, err := l.Queries.PaymentNamed(ctx, provider, name, alias, payment)
+	ref, err := l.bulk.NamePayment(ctx, bulk.PaymentNames{Provider: provider, Name: name, Alias: alias, Payment: payment})
 	if err == nil && ref == "" {
 		err = ErrNotFound
 	}

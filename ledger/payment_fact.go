@@ -46,7 +46,27 @@ func (l *DB) PaymentTake(ctx context.Context, facts []PaymentFact, now time.Time
 	return paymentTake(ctx, l.Queries, facts, now)
 }
 
+// PaymentTakeAndRead is like PaymentTake, and also returns what OrdersPaid would return for the events' orders.
+func (l *DB) PaymentTakeAndRead(ctx context.Context, facts []PaymentFact,
+	now time.Time) ([]FactVerdict, map[uuid.UUID]PaidOrder, error) {
+	row, err := l.Queries.PaymentTake(ctx, takeParams(facts, now))
+	if err != nil {
+		return nil, nil, err
+	}
+	verdicts, err := decodeVerdicts(row.Verdicts, len(facts))
+	paid, paidErr := decodePaid(row.Paid)
+	return verdicts, paid, errors.Join(err, paidErr)
+}
+
 func paymentTake(ctx context.Context, q *db.Queries, facts []PaymentFact, now time.Time) ([]FactVerdict, error) {
+	row, err := q.PaymentTake(ctx, takeParams(facts, now))
+	if err != nil {
+		return nil, err
+	}
+	return decodeVerdicts(row.Verdicts, len(facts))
+}
+
+func takeParams(facts []PaymentFact, now time.Time) db.PaymentTakeParams {
 	p := db.PaymentTakeParams{Now: now}
 	for _, f := range facts {
 		sum := sha256.Sum256(f.Body)
@@ -64,11 +84,7 @@ func paymentTake(ctx context.Context, q *db.Queries, facts []PaymentFact, now ti
 		p.Bodies = append(p.Bodies, append([]byte{}, f.Body...)) // never nil, which would become NULL
 		p.Refunds = append(p.Refunds, f.Refund)
 	}
-	out, err := q.PaymentTake(ctx, p)
-	if err != nil {
-		return nil, err
-	}
-	return decodeVerdicts(out, len(facts))
+	return p
 }
 
 // decodeVerdicts decodes the result of ledger.payment_take for n events.

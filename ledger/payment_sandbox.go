@@ -8,6 +8,7 @@ import (
 	"github.com/google/uuid"
 
 	"ticketrush/ledger/db"
+	"ticketrush/ledger/internal/bulk"
 )
 
 // SandboxPayment is a payment at the built-in test provider, in minor units of Currency. PayBy is the payment deadline.
@@ -16,10 +17,19 @@ type SandboxPayment = db.SandboxGetRow
 
 // SandboxInsert creates a sandbox payment in state p.State. It does nothing if the payment exists.
 func (l *DB) SandboxInsert(ctx context.Context, p SandboxPayment) error {
-	return l.Queries.SandboxInsert(ctx, db.SandboxInsertParams{
-		Ref: p.Ref, Payment: p.Payment, OrderID: p.OrderID, Amount: p.Amount, Currency: p.Currency, ReturnUrl: p.ReturnUrl,
-		WebhookUrl: p.WebhookUrl, PayBy: p.PayBy, State: p.State,
-	})
+	return l.bulk.InsertSandbox(ctx, p)
+}
+
+// SandboxGet returns a sandbox payment, or ErrNotFound.
+func (l *DB) SandboxGet(ctx context.Context, ref string) (SandboxPayment, error) {
+	return l.bulk.Sandbox(ctx, ref)
+}
+
+// SandboxTransition changes the state of a sandbox payment, or returns ErrNotFound if it is not in the expected state.
+// The result has the payment's IDs, amount, return URL and new state. Unless resendAt is zero, the same commit adds the
+// payment to an outbox job that is due then. The job's payload maps references to states, under the key "states".
+func (l *DB) SandboxTransition(ctx context.Context, ref, from, to string, resendAt time.Time) (SandboxPayment, error) {
+	return l.bulk.Transition(ctx, bulk.Transition{Ref: ref, From: from, To: to, ResendAt: resendAt})
 }
 
 // SandboxNote is an outbox message, such as a simulated webhook, that commits together with a change to a payment at

@@ -25,16 +25,16 @@ func TestReadsByKey(t *testing.T) {
 	}
 	b.exec(`INSERT INTO ledger.audit_log(actor, action, subject, event)
 		SELECT 'Ada', 'hold.create', 'hold_' || gen_random_uuid(), 0 FROM generate_series(1, 20000)`)
+	orders := pq.Array([]uuid.UUID{order})
 	queries := map[string]struct {
 		sql  string
 		args []any
 	}{
-		"OrderGet":        {db.OrderGet, []any{order}},
-		"OrderLines":      {db.OrderLines, []any{b.event, order}},
-		"PaymentsOfOrder": {db.PaymentsOfOrder, []any{order}},
-		"PinsToFree":      {db.PinsToFree, []any{100}},
-		"TicketsOfOrder":  {db.TicketsOfOrder, []any{order}},
-		"AuditOfEvent":    {db.AuditOfEvent, []any{b.event, 0, 50}},
+		"OrdersRead":    {db.OrdersRead, []any{orders, pq.Array([]bool{true})}},
+		"OrdersPaid":    {db.OrdersPaid, []any{orders}},
+		"OrdersSettled": {db.OrdersSettled, []any{orders}},
+		"PinsToFree":    {db.PinsToFree, []any{100}},
+		"AuditOfEvent":  {db.AuditOfEvent, []any{b.event, 0, 50}},
 	}
 	const bound = 100 // blocks of 8 KiB; the hall has several hundred
 	for _, analysed := range []bool{false, true} {
@@ -42,6 +42,7 @@ func TestReadsByKey(t *testing.T) {
 			b.exec("ANALYZE ledger.seats")
 		}
 		for name, q := range queries {
+			b.blocks(q.sql, q.args...) // warms the system catalog cache, which functions read when they are planned
 			if blocks := b.blocks(q.sql, q.args...); blocks > bound {
 				t.Errorf("%s reads %d blocks, at most %d are expected (seats analysed: %v)", name, blocks, bound, analysed)
 			}
@@ -156,8 +157,9 @@ func TestMailsAreFoundByKey(t *testing.T) {
 	const supersede = "SELECT ledger.mail_supersede($1)"
 	b.exec(supersede, id) // warms the system catalog cache
 	b.exec(`INSERT INTO ledger.mails(order_id) SELECT gen_random_uuid() FROM generate_series(1, 30000)`)
-	for query, args := range map[string][]any{db.MailLease: {60}, db.MailLeased: {1, id}, db.MailOfOrder: {id},
-		db.MailSettle: {"sent", "", 0, id, 1}, db.MailsErase: {id}, db.MailsEnd: {time.Unix(0, 0), 500}, supersede: {id}} {
+	for query, args := range map[string][]any{db.MailLease: {60}, db.MailLeased: {1, id},
+		db.MailsOfOrders: {pq.Array([]uuid.UUID{id})},
+		db.MailSettle:    {"sent", "", 0, id, 1}, db.MailsErase: {id}, db.MailsEnd: {time.Unix(0, 0), 500}, supersede: {id}} {
 		if blocks := b.blocks(query, args...); blocks > 100 {
 			t.Errorf("%d blocks: %s", blocks, query)
 		}

@@ -37,19 +37,6 @@ type Ticket struct {
 	CheckedIn   bool   // this ticket, or another one of its order for the same seat, was scanned
 }
 
-// TicketsOfOrder returns the tickets of an order, including void ones, sorted by seat and issue time.
-func (l *DB) TicketsOfOrder(ctx context.Context, order uuid.UUID) ([]Ticket, error) {
-	rows, err := l.Queries.TicketsOfOrder(ctx, order)
-	if err != nil {
-		return nil, err
-	}
-	tickets := make([]Ticket, 0, len(rows))
-	for _, r := range rows {
-		tickets = append(tickets, ticketFromRow(db.TicketGetRow(r)))
-	}
-	return tickets, nil
-}
-
 // TicketGet returns a ticket, or ErrNotFound.
 func (l *DB) TicketGet(ctx context.Context, id uuid.UUID) (Ticket, error) {
 	r, err := l.Queries.TicketGet(ctx, id)

@@ -18,6 +18,9 @@ type TicketRules struct {
 	ChangesEnd  time.Duration // both close this long before the event starts
 }
 
+// defaultTicketRules apply to an event until its organiser sets others.
+var defaultTicketRules = TicketRules{Names: "none", NameChanges: 3, Transfers: 3}
+
 // TicketRules returns an event's ticket rules, or the defaults if none are set. It returns ErrNotFound if the event
 // does not exist.
 func (l *DB) TicketRules(ctx context.Context, event stock.EventID) (TicketRules, error) {

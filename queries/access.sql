@@ -21,16 +21,15 @@ VALUES (sqlc.arg(room), coalesce(sqlc.narg(organiser)::text, ''),
        open_to = ARRAY(SELECT unnest(a.open_to || excluded.open_to)
                        EXCEPT SELECT unnest(sqlc.arg(withdraw_from)::text[]) ORDER BY 1);
 
--- name: APIKeyRow :one
-SELECT name, person, scopes, coalesce(organiser, '')::text AS organiser, ends_at, revoked_at
-  FROM ledger.api_keys WHERE id = @id;
-
 -- An existing order keeps its origin, so replaying the request that opened it gains nothing.
--- name: KeyOriginInsert :exec
-INSERT INTO ledger.key_origins(id, api_key) SELECT sqlc.arg(id)::uuid, sqlc.arg(api_key)::uuid
- WHERE NOT EXISTS (SELECT 1 FROM ledger.orders o WHERE o.id = sqlc.arg(id)::uuid) ON CONFLICT (id) DO NOTHING;
+-- name: KeyOriginsInsert :exec
+INSERT INTO ledger.key_origins(id, api_key)
+SELECT w.id, w.api_key FROM (SELECT unnest(@ids::uuid[]) AS id, unnest(@api_keys::uuid[]) AS api_key) w
+ WHERE NOT EXISTS (SELECT 1 FROM ledger.orders o WHERE o.id = w.id OFFSET 0) ORDER BY w.id
+    ON CONFLICT (id) DO NOTHING;
 
 -- The order of a guest has the origin of its list.
--- name: KeyOrigin :one
-SELECT o.api_key FROM ledger.key_origins o
- WHERE o.id = coalesce((SELECT g.list FROM ledger.guests g WHERE g.order_id = sqlc.arg(id)::uuid), sqlc.arg(id)::uuid);
+-- name: KeyOrigins :many
+SELECT w.id::uuid AS id, o.api_key FROM unnest(@ids::uuid[]) AS w(id),
+       LATERAL (SELECT x.api_key FROM ledger.key_origins x
+           WHERE x.id = coalesce((SELECT g.list FROM ledger.guests g WHERE g.order_id = w.id), w.id) OFFSET 0) o;

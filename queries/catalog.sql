@@ -81,9 +81,10 @@ SELECT @event::int, unnest(@seats::bigint[]), unnest(@segments::int[]), unnest(@
 INSERT INTO ledger.api_keys(id, name, person, scopes, hash, organiser, ends_at)
 VALUES (@id, @name, @person, @scopes::text[], @hash, nullif(@organiser::text, ''), sqlc.narg(ends_at));
 
--- name: APIKeyByHash :one
-SELECT id, name, person, scopes, coalesce(organiser, '')::text AS organiser, ends_at
-  FROM ledger.api_keys WHERE hash IN (@hash, @limited_hash) AND revoked_at IS NULL;
+-- Returns the keys with one of the hashes or IDs, including revoked ones.
+-- name: APIKeysFind :many
+SELECT id, name, person, scopes, hash, coalesce(organiser, '')::text AS organiser, ends_at, revoked_at
+  FROM ledger.api_keys WHERE hash = ANY (@hashes::bytea[]) OR id = ANY (@ids::uuid[]);
 
 -- Reports whether an organiser has any event.
 -- name: OrganiserKnown :one
@@ -101,6 +102,15 @@ UPDATE ledger.api_keys SET revoked_at = sqlc.arg(now)::timestamptz WHERE name = 
 -- name: AuditInsert :exec
 INSERT INTO ledger.audit_log(actor, action, subject, detail, from_addr, event)
 VALUES (@actor, @action, @subject, sqlc.narg(detail), sqlc.narg(from_addr), ledger.subject_event(@subject));
+
+-- An empty detail or address is stored as null.
+-- name: AuditsInsert :exec
+INSERT INTO ledger.audit_log(actor, action, subject, detail, from_addr, event)
+SELECT w.actor, w.action, w.subject, nullif(w.detail, '')::jsonb, nullif(w.addr, '')::inet,
+       ledger.subject_event(w.subject)
+  FROM (SELECT unnest(@actors::text[]) AS actor, unnest(@actions::text[]) AS action,
+               unnest(@subjects::text[]) AS subject, unnest(@details::text[]) AS detail,
+               unnest(@addresses::text[]) AS addr) w;
 
 -- Returns the audit entries of an event and its orders, holds and tickets. A refund's entry includes its reason unless
 -- that was erased.

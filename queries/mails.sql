@@ -38,10 +38,13 @@ SELECT coalesce((SELECT m.state = 'queued' AND m.tries = @tries FROM ledger.mail
 UPDATE ledger.mails SET state = @state, reason = @reason, due_at = now() + make_interval(secs => @seconds::float8)
  WHERE id = @id AND tries = @tries AND state NOT IN ('sent', 'failed', 'dropped');
 
--- Returns the latest mail with an order's tickets.
--- name: MailOfOrder :one
-SELECT state, reason FROM ledger.mails WHERE order_id = @order_id AND notice IS NULL AND state <> 'dropped'
- ORDER BY seq DESC LIMIT 1;
+-- Returns each order's encrypted contact, and the state of the latest mail with its tickets.
+-- name: MailsOfOrders :many
+SELECT w.id::uuid AS id, c.sealed, coalesce(m.state, '')::text AS state, coalesce(m.reason, '')::text AS reason
+  FROM unnest(@ids::uuid[]) AS w(id),
+       LATERAL (SELECT x.sealed FROM ledger.contacts x WHERE x.order_id = w.id OFFSET 0) c
+  LEFT JOIN LATERAL (SELECT x.state, x.reason FROM ledger.mails x
+      WHERE x.order_id = w.id AND x.notice IS NULL AND x.state <> 'dropped' ORDER BY x.seq DESC LIMIT 1) m ON true;
 
 -- name: MailBacklog :one
 SELECT count(*)::bigint AS queued, coalesce(extract(epoch FROM now() - min(queued_at)), 0)::float8 AS oldest_seconds

@@ -1,17 +1,41 @@
 -- Orders. Functions are in ledger/functions/order_*.sql and payment.sql.
 
--- name: OrderGet :one
-SELECT o.id, o.event, o.hold, o.state, o.ver, o.attempt, o.buyer_ref, o.total, o.currency, o.hold_until, o.paying_until,
-    o.created_at, h.segment, h.part, h.deadline, h.max_expires_at, o.updated_at
-  FROM ledger.orders o JOIN ledger.holds h ON h.id = o.hold WHERE o.id = sqlc.arg(id);
+-- Returns orders with their lines and payments, as JSON for the types of package ledger. For the entries marked in
+-- with_tickets, it adds the tickets, their change counts and the event's ticket rules. n is the entry's index, from 1.
+-- An area's unit may have no seat row before it is pinned. OFFSET 0 forces lookups by key.
+-- name: OrdersRead :many
+SELECT w.n::int AS n, o.event, o.hold, o.state, o.ver, o.attempt, o.buyer_ref, o.total, o.currency, o.paying_until,
+    o.created_at, o.updated_at, h.segment, h.part, h.deadline, h.max_expires_at,
+    (o.state = ledger.order_state('paying') AND EXISTS (SELECT 1 FROM ledger.late_payments x
+        WHERE x.order_id = w.id AND x.attempt = o.attempt OFFSET 0))::boolean AS late,
+    array_to_json(ARRAY(SELECT r FROM (
+        SELECT l.seat, l.type, l.face, l.fee, l.tax, l.refund,
+               coalesce(s.label, (SELECT g.name || '#' || (l.seat & 16777215) FROM ledger.segments g
+                   WHERE g.event = o.event AND g.segment = (l.seat >> 24)::int)) AS label,
+               coalesce(s.category, (SELECT g.category FROM ledger.segments g
+                   WHERE g.event = o.event AND g.segment = (l.seat >> 24)::int)) AS category
+          FROM ledger.order_lines l LEFT JOIN LATERAL (SELECT x.label, x.category FROM ledger.seats x
+              WHERE x.event = o.event AND x.seat = l.seat OFFSET 0) s ON true
+         WHERE l.order_id = w.id ORDER BY l.seat) r))::json AS lines,
+    array_to_json(ARRAY(SELECT r FROM (
+        SELECT p.id, p.order_id AS "OrderID", p.attempt, p.provider, p.provider_ref AS "ProviderRef",
+               p.pay_url AS "PayUrl", p.key, p.amount, p.currency, p.state, p.placed, p.captured, p.refunded
+          FROM ledger.payments p WHERE o.attempt > 0 AND p.order_id = w.id
+         ORDER BY p.attempt, p.created_at) r))::json AS payments,
+    (CASE WHEN w.with_tickets THEN ledger.order_tickets(w.id, o.event) ELSE 'null' END)::json AS tickets
+  FROM (SELECT unnest(@ids::uuid[]) AS id, unnest(@with_tickets::boolean[]) AS with_tickets,
+               generate_series(1, cardinality(@ids::uuid[])) AS n) w,
+       LATERAL (SELECT x.event, x.hold, x.state, x.ver, x.attempt, x.buyer_ref, x.total, x.currency, x.paying_until,
+           x.created_at, x.updated_at FROM ledger.orders x WHERE x.id = w.id OFFSET 0) o,
+       LATERAL (SELECT x.segment, x.part, x.deadline, x.max_expires_at FROM ledger.holds x
+           WHERE x.id = o.hold OFFSET 0) h;
 
--- Returns an order's lines with their seat labels. OFFSET 0 forces a lookup by key; without statistics, the planner
--- would scan all seats of the event.
--- name: OrderLines :many
-SELECT l.seat, l.type, l.face, l.fee, l.tax, l.refund, s.label, s.category
-  FROM ledger.order_lines l, LATERAL (SELECT x.label, x.category FROM ledger.v_seat_by_id x
-      WHERE x.event = sqlc.arg(event) AND x.seat = l.seat OFFSET 0) s
- WHERE l.order_id = sqlc.arg(id) ORDER BY l.seat;
+-- Returns the orders among ids that no longer wait for a payment or for their tickets, or that offer other seats.
+-- name: OrdersSettled :many
+SELECT w.id::uuid FROM unnest(@ids::uuid[]) AS w(id),
+       LATERAL (SELECT x.state FROM ledger.orders x WHERE x.id = w.id OFFSET 0) o
+ WHERE o.state NOT IN (ledger.order_state('paying'), ledger.order_state('paid'), ledger.order_state('stuck'))
+    OR EXISTS (SELECT 1 FROM ledger.late_payments x WHERE x.order_id = w.id AND x.state = 'offered' OFFSET 0);
 
 -- name: OrderMove :one
 SELECT ledger.order_move(sqlc.arg(id)::uuid, sqlc.arg(from_state)::smallint, sqlc.arg(to_state)::smallint,
@@ -26,15 +50,20 @@ SELECT ledger.order_expire(sqlc.arg(id)::uuid, sqlc.arg(from_state)::smallint, s
 SELECT ledger.payment_begin(sqlc.arg(id)::uuid, sqlc.arg(max_attempts)::int, sqlc.arg(until)::timestamptz,
     sqlc.arg(now)::timestamptz)::int;
 
+-- name: PaymentsBeginTogether :one
+SELECT ledger.payment_begin_together(@ids::uuid[], @max_attempts::int[], @until::timestamptz[],
+    @now::timestamptz[])::int[];
+
 -- Stores and applies payment events. Their raw bodies commit with them, but in a separate, unhashed table, because they
--- contain personal data and expire.
+-- contain personal data and expire. It also returns the events' orders that are now paid.
 -- name: PaymentTake :one
-SELECT (ledger.payment_bodies(sqlc.arg(providers)::text[], sqlc.arg(ids)::text[], sqlc.arg(bodies)::bytea[],
-    sqlc.arg(now)::timestamptz) ||
-       ledger.payment_take(sqlc.arg(providers)::text[], sqlc.arg(ids)::text[], sqlc.arg(refs)::text[],
-           sqlc.arg(kinds)::text[], sqlc.arg(amounts)::bigint[], sqlc.arg(currencies)::text[],
-       sqlc.arg(moments)::timestamptz[], sqlc.arg(digests)::bytea[], sqlc.arg(refunds)::uuid[],
-           sqlc.arg(now)::timestamptz))::bytea;
+SELECT t.verdicts::bytea AS verdicts,
+       ledger.orders_paid(ARRAY(SELECT encode(substr(t.verdicts, i, 16), 'hex')::uuid
+           FROM generate_series(2, length(t.verdicts), 17) i))::json AS paid
+  FROM (SELECT ledger.payment_bodies(@providers::text[], @ids::text[], @bodies::bytea[], @now::timestamptz) ||
+               ledger.payment_take(@providers::text[], @ids::text[], @refs::text[], @kinds::text[], @amounts::bigint[],
+                   @currencies::text[], @moments::timestamptz[], @digests::bytea[], @refunds::uuid[],
+                   @now::timestamptz) AS verdicts OFFSET 0) t;
 
 -- Cancels a paid order whose capture has failed permanently, reverses its postings and enqueues an "unsell" job.
 -- Returns false if the order is not paid.
@@ -47,24 +76,8 @@ SELECT ledger.issue(sqlc.arg(orders)::uuid[], sqlc.arg(payments)::uuid[], sqlc.a
     sqlc.arg(tickets)::uuid[], sqlc.arg(seats)::bigint[], sqlc.arg(codes)::text[],
        sqlc.arg(now)::timestamptz)::int[];
 
--- Returns the data needed to capture and issue paid orders, in one round trip. OFFSET 0 forces lookups by key. During a
--- halt it returns no order, so that no payment is captured.
--- name: OrdersPaid :many
-SELECT w.id::uuid AS id, o.event, o.hold, o.attempt, h.segment, e.uid, e.valid_until,
-       coalesce(p.id, '00000000-0000-0000-0000-000000000000')::uuid AS payment,
-           coalesce(p.provider, '')::text AS provider, coalesce(p.provider_ref, '')::text AS provider_ref,
-       coalesce(p.amount, 0)::bigint AS amount,
-       ARRAY(SELECT l.seat FROM ledger.order_lines l WHERE l.order_id = w.id ORDER BY l.seat)::bigint[] AS seats,
-       ARRAY(SELECT l.type FROM ledger.order_lines l WHERE l.order_id = w.id ORDER BY l.seat)::int[] AS types
-  FROM unnest(sqlc.arg(ids)::uuid[]) AS w(id),
-       LATERAL (SELECT x.event, x.hold, x.attempt FROM ledger.orders x WHERE x.id = w.id
-           AND x.state = ledger.order_state('paid') OFFSET 0) o,
-       LATERAL (SELECT x.segment FROM ledger.holds x WHERE x.id = o.hold OFFSET 0) h,
-       LATERAL (SELECT x.uid, coalesce(x.ends_at, x.starts_at + interval '24 hours')::timestamptz AS valid_until
-           FROM ledger.events x WHERE x.id = o.event OFFSET 0) e
-  LEFT JOIN LATERAL (SELECT x.id, x.provider, x.provider_ref, x.amount FROM ledger.payments x
-      WHERE x.order_id = w.id AND x.placed OFFSET 0) p ON true
- WHERE NOT ledger.halted();
+-- name: OrdersPaid :one
+SELECT ledger.orders_paid(@ids::uuid[])::json;
 
 -- Returns orders that have been paid for a while but are not issued, for example after a crash. The order is random, so
 -- that stuck orders do not starve the rest. An order whose seat is quarantined for another order waits for the

@@ -50,25 +50,49 @@ UPDATE ledger.outbox SET dead_at = NULL, attempts = 0, due_at = sqlc.arg(now)::t
  WHERE done_at IS NULL AND CASE WHEN sqlc.arg(id)::bigint = 0 THEN dead_at IS NOT NULL
      ELSE id = sqlc.arg(id)::bigint END;
 
--- name: PaymentNamed :one
-SELECT coalesce(ledger.payment_named(sqlc.arg(provider)::text, sqlc.arg(name)::text, sqlc.arg(also)::text,
-    sqlc.arg(payment)::uuid), '')::text;
+-- n is the entry's index, from 1. Entries are sorted, so that concurrent calls store aliases in the same order.
+-- name: PaymentsNamed :many
+SELECT w.n::int AS n, coalesce(ledger.payment_named(w.provider, w.name, w.also, w.payment), '')::text AS ref
+  FROM (SELECT unnest(@providers::text[]) AS provider, unnest(@names::text[]) AS name, unnest(@aliases::text[]) AS also,
+               unnest(@payments::uuid[]) AS payment, generate_series(1, cardinality(@names::text[])) AS n
+         ORDER BY 1, 2) w;
 
 -- name: SandboxInsert :exec
 INSERT INTO ledger.sandbox_payments(ref, payment, order_id, amount, currency, return_url, webhook_url, pay_by, state)
-VALUES (sqlc.arg(ref), sqlc.arg(payment), sqlc.arg(order_id), sqlc.arg(amount), sqlc.arg(currency),
-    sqlc.arg(return_url), sqlc.arg(webhook_url), sqlc.arg(pay_by), sqlc.arg(state)) ON CONFLICT DO NOTHING;
+SELECT unnest(@refs::text[]), unnest(@payments::uuid[]), unnest(@orders::uuid[]), unnest(@amounts::bigint[]),
+       unnest(@currencies::text[]), unnest(@return_urls::text[]), unnest(@webhook_urls::text[]),
+       unnest(@deadlines::timestamptz[]), unnest(@states::text[])
+ ORDER BY 1
+    ON CONFLICT DO NOTHING;
 
--- name: SandboxGet :one
+-- name: SandboxGet :many
 SELECT ref, payment, order_id, amount, currency, return_url, webhook_url, pay_by, state, refunded, refunds, dispute
-    FROM ledger.sandbox_payments WHERE ref = sqlc.arg(ref);
+    FROM ledger.sandbox_payments WHERE ref = ANY (@refs::text[]);
 
 -- Changes the state of those payments that are in one of from_states, and returns their references.
 -- name: SandboxMove :many
 UPDATE ledger.sandbox_payments SET state = sqlc.arg(to_state), updated_at = clock_timestamp()
     WHERE ref = ANY(sqlc.arg(refs)::text[]) AND state = ANY(sqlc.arg(from_states)::text[]) RETURNING ref;
 
--- Stores the buyer's decision and enqueues its webhook or next step in one commit, so that neither is lost.
+-- Stores buyers' decisions, and returns the payments that were in the expected state, with their index from 1. The same
+-- commit enqueues one job that resends the webhooks of those marked in resend, so that a crash loses none. It locks
+-- payments in the same order as SandboxMove.
+-- name: SandboxTransitions :many
+WITH moved AS (
+    UPDATE ledger.sandbox_payments p SET state = w.to_state, updated_at = clock_timestamp()
+      FROM (SELECT unnest(@refs::text[]) AS ref, unnest(@from_states::text[]) AS from_state,
+                   unnest(@to_states::text[]) AS to_state, unnest(@resend::boolean[]) AS resend,
+                   generate_series(1, cardinality(@refs::text[])) AS n ORDER BY 1) w
+     WHERE p.ref = ANY (ARRAY[w.ref]) AND p.state = w.from_state
+    RETURNING w.n, w.resend, p.ref, p.payment, p.order_id, p.amount, p.currency, p.return_url, p.state),
+queued AS (
+    INSERT INTO ledger.outbox(dedup, topic, payload, due_at)
+        SELECT 'sandbox-webhook:' || gen_random_uuid(), 'sandbox-webhook',
+               jsonb_build_object('states', jsonb_object_agg(m.ref, m.state)), @due::timestamptz
+          FROM moved m WHERE m.resend HAVING count(*) > 0)
+SELECT n::int, ref, payment, order_id, amount, currency, return_url, state FROM moved;
+
+-- Changes a payment's state and enqueues its next step in one commit, so that neither is lost.
 -- name: SandboxDecide :one
 WITH moved AS (
     UPDATE ledger.sandbox_payments p SET state = sqlc.arg(to_state), updated_at = clock_timestamp()

@@ -1,19 +1,17 @@
 -- Payments.
 
--- name: PaymentInsert :exec
+-- name: PaymentsCreate :exec
 INSERT INTO ledger.payments(id, order_id, attempt, provider, provider_ref, pay_url, key, amount, currency, state)
-VALUES (sqlc.arg(id), sqlc.arg(order_id), sqlc.arg(attempt), sqlc.arg(provider), sqlc.arg(provider_ref),
-    sqlc.arg(pay_url), sqlc.arg(key), sqlc.arg(amount), sqlc.arg(currency), 'created')
-ON CONFLICT (order_id, attempt, provider) DO NOTHING;
+SELECT unnest(@ids::uuid[]), unnest(@orders::uuid[]), unnest(@attempts::int[]), unnest(@providers::text[]),
+       unnest(@refs::text[]), unnest(@urls::text[]), unnest(@keys::uuid[]), unnest(@amounts::bigint[]),
+       unnest(@currencies::text[]), 'created'
+ ORDER BY 1
+    ON CONFLICT (order_id, attempt, provider) DO NOTHING;
 
 -- name: PaymentByRef :one
 SELECT id, order_id, attempt, provider, provider_ref, pay_url, key, amount, currency, state, placed, captured, refunded
     FROM ledger.payments
  WHERE provider = sqlc.arg(provider) AND provider_ref = sqlc.arg(provider_ref);
-
--- name: PaymentsOfOrder :many
-SELECT id, order_id, attempt, provider, provider_ref, pay_url, key, amount, currency, state, placed, captured, refunded
-    FROM ledger.payments WHERE order_id = sqlc.arg(order_id) ORDER BY attempt, created_at;
 
 -- Sets a payment's state, unless it is already final.
 -- name: PaymentState :exec

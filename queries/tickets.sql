@@ -1,21 +1,5 @@
 -- Tickets, check-ins and invoices.
 
--- name: TicketsOfOrder :many
-SELECT t.id, t.order_id, t.event, t.seat, t.type, t.code, t.issued_at, t.voided_at,
-    coalesce(t.void_reason, '')::text AS void_reason, t.transferred, t.owner_ref,
-       s.label, s.category, g.section, g.name AS section_name, (h.ticket IS NOT NULL)::boolean AS named,
-           coalesce(h.name, '')::text AS holder, h.document, h.salt,
-       f.id AS offer, f.expires_at AS offer_expires_at, f.code_hash AS offer_hash,
-       ledger.checked_in(t.order_id, t.seat)::boolean AS checked_in
-  FROM ledger.tickets t
-  LEFT JOIN ledger.ticket_holders h ON h.ticket = t.id
-  LEFT JOIN ledger.ticket_offers f ON f.ticket = t.id AND f.state = 'open',
-       LATERAL (SELECT x.label, x.category, x.segment FROM ledger.seats x
-           WHERE x.event = t.event AND x.seat = t.seat OFFSET 0) s,
-       LATERAL (SELECT x.section, x.name FROM ledger.segments x
-           WHERE x.event = t.event AND x.segment = s.segment OFFSET 0) g
- WHERE t.order_id = sqlc.arg(order_id) ORDER BY t.seat, t.issued_at;
-
 -- name: TicketGet :one
 SELECT t.id, t.order_id, t.event, t.seat, t.type, t.code, t.issued_at, t.voided_at,
     coalesce(t.void_reason, '')::text AS void_reason, t.transferred, t.owner_ref,

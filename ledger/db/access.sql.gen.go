@@ -13,55 +13,51 @@ import (
 	"github.com/lib/pq"
 )
 
-const APIKeyRow = `-- name: APIKeyRow :one
-SELECT name, person, scopes, coalesce(organiser, '')::text AS organiser, ends_at, revoked_at
-  FROM ledger.api_keys WHERE id = $1
+const KeyOrigins = `-- name: KeyOrigins :many
+SELECT w.id::uuid AS id, o.api_key FROM unnest($1::uuid[]) AS w(id),
+       LATERAL (SELECT x.api_key FROM ledger.key_origins x
+           WHERE x.id = coalesce((SELECT g.list FROM ledger.guests g WHERE g.order_id = w.id), w.id) OFFSET 0) o
 `
 
-type APIKeyRowRow struct {
-	Name      string
-	Person    string
-	Scopes    []string
-	Organiser string
-	EndsAt    sql.NullTime
-	RevokedAt sql.NullTime
+type KeyOriginsRow struct {
+	ID     uuid.UUID
+	ApiKey uuid.UUID
 }
-
-func (q *Queries) APIKeyRow(ctx context.Context, id uuid.UUID) (APIKeyRowRow, error) {
-	row := q.db.QueryRowContext(ctx, APIKeyRow, id)
-	var i APIKeyRowRow
-	err := row.Scan(
-		&i.Name,
-		&i.Person,
-		pq.Array(&i.Scopes),
-		&i.Organiser,
-		&i.EndsAt,
-		&i.RevokedAt,
-	)
-	return i, err
-}
-
-const KeyOrigin = `-- name: KeyOrigin :one
-SELECT o.api_key FROM ledger.key_origins o
- WHERE o.id = coalesce((SELECT g.list FROM ledger.guests g WHERE g.order_id = $1::uuid), $1::uuid)
-`
 
 // The order of a guest has the origin of its list.
-func (q *Queries) KeyOrigin(ctx context.Context, id uuid.UUID) (uuid.UUID, error) {
-	row := q.db.QueryRowContext(ctx, KeyOrigin, id)
-	var api_key uuid.UUID
-	err := row.Scan(&api_key)
-	return api_key, err
+func (q *Queries) KeyOrigins(ctx context.Context, ids []uuid.UUID) ([]KeyOriginsRow, error) {
+	rows, err := q.db.QueryContext(ctx, KeyOrigins, pq.Array(ids))
+	if err != nil {
+		return nil, err
+	}
+	defer rows.Close()
+	items := []KeyOriginsRow{}
+	for rows.Next() {
+		var i KeyOriginsRow
+		if err := rows.Scan(&i.ID, &i.ApiKey); err != nil {
+			return nil, err
+		}
+		items = append(items, i)
+	}
+	if err := rows.Close(); err != nil {
+		return nil, err
+	}
+	if err := rows.Err(); err != nil {
+		return nil, err
+	}
+	return items, nil
 }
 
-const KeyOriginInsert = `-- name: KeyOriginInsert :exec
-INSERT INTO ledger.key_origins(id, api_key) SELECT $1::uuid, $2::uuid
- WHERE NOT EXISTS (SELECT 1 FROM ledger.orders o WHERE o.id = $1::uuid) ON CONFLICT (id) DO NOTHING
+const KeyOriginsInsert = `-- name: KeyOriginsInsert :exec
+INSERT INTO ledger.key_origins(id, api_key)
+SELECT w.id, w.api_key FROM (SELECT unnest($1::uuid[]) AS id, unnest($2::uuid[]) AS api_key) w
+ WHERE NOT EXISTS (SELECT 1 FROM ledger.orders o WHERE o.id = w.id OFFSET 0) ORDER BY w.id
+    ON CONFLICT (id) DO NOTHING
 `
 
 // An existing order keeps its origin, so replaying the request that opened it gains nothing.
-func (q *Queries) KeyOriginInsert(ctx context.Context, iD uuid.UUID, apiKey uuid.UUID) error {
-	_, err := q.db.ExecContext(ctx, KeyOriginInsert, iD, apiKey)
+func (q *Queries) KeyOriginsInsert(ctx context.Context, ids []uuid.UUID, apiKeys []uuid.UUID) error {
+	_, err := q.db.ExecContext(ctx, KeyOriginsInsert, pq.Array(ids), pq.Array(apiKeys))
 	return err
 }
 

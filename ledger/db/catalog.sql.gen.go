@@ -16,34 +16,6 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-const APIKeyByHash = `-- name: APIKeyByHash :one
-SELECT id, name, person, scopes, coalesce(organiser, '')::text AS organiser, ends_at
-  FROM ledger.api_keys WHERE hash IN ($1, $2) AND revoked_at IS NULL
-`
-
-type APIKeyByHashRow struct {
-	ID        uuid.UUID
-	Name      string
-	Person    string
-	Scopes    []string
-	Organiser string
-	EndsAt    sql.NullTime
-}
-
-func (q *Queries) APIKeyByHash(ctx context.Context, hash []byte, limitedHash []byte) (APIKeyByHashRow, error) {
-	row := q.db.QueryRowContext(ctx, APIKeyByHash, hash, limitedHash)
-	var i APIKeyByHashRow
-	err := row.Scan(
-		&i.ID,
-		&i.Name,
-		&i.Person,
-		pq.Array(&i.Scopes),
-		&i.Organiser,
-		&i.EndsAt,
-	)
-	return i, err
-}
-
 const APIKeyInsert = `-- name: APIKeyInsert :exec
 INSERT INTO ledger.api_keys(id, name, person, scopes, hash, organiser, ends_at)
 VALUES ($1, $2, $3, $4::text[], $5, nullif($6::text, ''), $7)
@@ -134,6 +106,55 @@ func (q *Queries) APIKeys(ctx context.Context) ([]APIKeysRow, error) {
 	return items, nil
 }
 
+const APIKeysFind = `-- name: APIKeysFind :many
+SELECT id, name, person, scopes, hash, coalesce(organiser, '')::text AS organiser, ends_at, revoked_at
+  FROM ledger.api_keys WHERE hash = ANY ($1::bytea[]) OR id = ANY ($2::uuid[])
+`
+
+type APIKeysFindRow struct {
+	ID        uuid.UUID
+	Name      string
+	Person    string
+	Scopes    []string
+	Hash      []byte
+	Organiser string
+	EndsAt    sql.NullTime
+	RevokedAt sql.NullTime
+}
+
+// Returns the keys with one of the hashes or IDs, including revoked ones.
+func (q *Queries) APIKeysFind(ctx context.Context, hashes [][]byte, ids []uuid.UUID) ([]APIKeysFindRow, error) {
+	rows, err := q.db.QueryContext(ctx, APIKeysFind, pq.Array(hashes), pq.Array(ids))
+	if err != nil {
+		return nil, err
+	}
+	defer rows.Close()
+	items := []APIKeysFindRow{}
+	for rows.Next() {
+		var i APIKeysFindRow
+		if err := rows.Scan(
+			&i.ID,
+			&i.Name,
+			&i.Person,
+			pq.Array(&i.Scopes),
+			&i.Hash,
+			&i.Organiser,
+			&i.EndsAt,
+			&i.RevokedAt,
+		); err != nil {
+			return nil, err
+		}
+		items = append(items, i)
+	}
+	if err := rows.Close(); err != nil {
+		return nil, err
+	}
+	if err := rows.Err(); err != nil {
+		return nil, err
+	}
+	return items, nil
+}
+
 const AuditInsert = `-- name: AuditInsert :exec
 INSERT INTO ledger.audit_log(actor, action, subject, detail, from_addr, event)
 VALUES ($1, $2, $3, $4, $5, ledger.subject_event($3))
@@ -208,6 +229,27 @@ func (q *Queries) AuditOfEvent(ctx context.Context, event int32, after int64, ma
 		return nil, err
 	}
 	return items, nil
+}
+
+const AuditsInsert = `-- name: AuditsInsert :exec
+INSERT INTO ledger.audit_log(actor, action, subject, detail, from_addr, event)
+SELECT w.actor, w.action, w.subject, nullif(w.detail, '')::jsonb, nullif(w.addr, '')::inet,
+       ledger.subject_event(w.subject)
+  FROM (SELECT unnest($1::text[]) AS actor, unnest($2::text[]) AS action,
+               unnest($3::text[]) AS subject, unnest($4::text[]) AS detail,
+               unnest($5::text[]) AS addr) w
+`
+
+// An empty detail or address is stored as null.
+func (q *Queries) AuditsInsert(ctx context.Context, actors []string, actions []string, subjects []string, details []string, addresses []string) error {
+	_, err := q.db.ExecContext(ctx, AuditsInsert,
+		pq.Array(actors),
+		pq.Array(actions),
+		pq.Array(subjects),
+		pq.Array(details),
+		pq.Array(addresses),
+	)
+	return err
 }
 
 const CanOpenSessions = `-- name: CanOpenSessions :one

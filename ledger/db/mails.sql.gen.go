@@ -179,24 +179,6 @@ func (q *Queries) MailNoticeStep(ctx context.Context, most int32) (bool, error) 
 	return column_1, err
 }
 
-const MailOfOrder = `-- name: MailOfOrder :one
-SELECT state, reason FROM ledger.mails WHERE order_id = $1 AND notice IS NULL AND state <> 'dropped'
- ORDER BY seq DESC LIMIT 1
-`
-
-type MailOfOrderRow struct {
-	State  string
-	Reason string
-}
-
-// Returns the latest mail with an order's tickets.
-func (q *Queries) MailOfOrder(ctx context.Context, orderID uuid.UUID) (MailOfOrderRow, error) {
-	row := q.db.QueryRowContext(ctx, MailOfOrder, orderID)
-	var i MailOfOrderRow
-	err := row.Scan(&i.State, &i.Reason)
-	return i, err
-}
-
 const MailSettle = `-- name: MailSettle :exec
 UPDATE ledger.mails SET state = $1, reason = $2, due_at = now() + make_interval(secs => $3::float8)
  WHERE id = $4 AND tries = $5 AND state NOT IN ('sent', 'failed', 'dropped')
@@ -223,6 +205,50 @@ UPDATE ledger.mail_switch SET on_until = now() + make_interval(secs => $1::float
 func (q *Queries) MailSwitchOn(ctx context.Context, seconds float64) error {
 	_, err := q.db.ExecContext(ctx, MailSwitchOn, seconds)
 	return err
+}
+
+const MailsOfOrders = `-- name: MailsOfOrders :many
+SELECT w.id::uuid AS id, c.sealed, coalesce(m.state, '')::text AS state, coalesce(m.reason, '')::text AS reason
+  FROM unnest($1::uuid[]) AS w(id),
+       LATERAL (SELECT x.sealed FROM ledger.contacts x WHERE x.order_id = w.id OFFSET 0) c
+  LEFT JOIN LATERAL (SELECT x.state, x.reason FROM ledger.mails x
+      WHERE x.order_id = w.id AND x.notice IS NULL AND x.state <> 'dropped' ORDER BY x.seq DESC LIMIT 1) m ON true
+`
+
+type MailsOfOrdersRow struct {
+	ID     uuid.UUID
+	Sealed []byte
+	State  string
+	Reason string
+}
+
+// Returns each order's encrypted contact, and the state of the latest mail with its tickets.
+func (q *Queries) MailsOfOrders(ctx context.Context, ids []uuid.UUID) ([]MailsOfOrdersRow, error) {
+	rows, err := q.db.QueryContext(ctx, MailsOfOrders, pq.Array(ids))
+	if err != nil {
+		return nil, err
+	}
+	defer rows.Close()
+	items := []MailsOfOrdersRow{}
+	for rows.Next() {
+		var i MailsOfOrdersRow
+		if err := rows.Scan(
+			&i.ID,
+			&i.Sealed,
+			&i.State,
+			&i.Reason,
+		); err != nil {
+			return nil, err
+		}
+		items = append(items, i)
+	}
+	if err := rows.Close(); err != nil {
+		return nil, err
+	}
+	if err := rows.Err(); err != nil {
+		return nil, err
+	}
+	return items, nil
 }
 
 const MailsRequeue = `-- name: MailsRequeue :exec

@@ -8,6 +8,7 @@ package db
 import (
 	"context"
 	"database/sql"
+	"encoding/json"
 	"time"
 
 	"github.com/google/uuid"
@@ -92,111 +93,6 @@ func (q *Queries) OrderExpire(ctx context.Context, iD uuid.UUID, fromState int16
 	var column_1 bool
 	err := row.Scan(&column_1)
 	return column_1, err
-}
-
-const OrderGet = `-- name: OrderGet :one
-
-SELECT o.id, o.event, o.hold, o.state, o.ver, o.attempt, o.buyer_ref, o.total, o.currency, o.hold_until, o.paying_until,
-    o.created_at, h.segment, h.part, h.deadline, h.max_expires_at, o.updated_at
-  FROM ledger.orders o JOIN ledger.holds h ON h.id = o.hold WHERE o.id = $1
-`
-
-type OrderGetRow struct {
-	ID           uuid.UUID
-	Event        stock.EventID
-	Hold         uuid.UUID
-	State        int16
-	Ver          int32
-	Attempt      int32
-	BuyerRef     string
-	Total        int64
-	Currency     string
-	HoldUntil    time.Time
-	PayingUntil  sql.NullTime
-	CreatedAt    time.Time
-	Segment      stock.SegmentNo
-	Part         int32
-	Deadline     time.Time
-	MaxExpiresAt time.Time
-	UpdatedAt    time.Time
-}
-
-// Orders. Functions are in ledger/functions/order_*.sql and payment.sql.
-func (q *Queries) OrderGet(ctx context.Context, id uuid.UUID) (OrderGetRow, error) {
-	row := q.db.QueryRowContext(ctx, OrderGet, id)
-	var i OrderGetRow
-	err := row.Scan(
-		&i.ID,
-		&i.Event,
-		&i.Hold,
-		&i.State,
-		&i.Ver,
-		&i.Attempt,
-		&i.BuyerRef,
-		&i.Total,
-		&i.Currency,
-		&i.HoldUntil,
-		&i.PayingUntil,
-		&i.CreatedAt,
-		&i.Segment,
-		&i.Part,
-		&i.Deadline,
-		&i.MaxExpiresAt,
-		&i.UpdatedAt,
-	)
-	return i, err
-}
-
-const OrderLines = `-- name: OrderLines :many
-SELECT l.seat, l.type, l.face, l.fee, l.tax, l.refund, s.label, s.category
-  FROM ledger.order_lines l, LATERAL (SELECT x.label, x.category FROM ledger.v_seat_by_id x
-      WHERE x.event = $1 AND x.seat = l.seat OFFSET 0) s
- WHERE l.order_id = $2 ORDER BY l.seat
-`
-
-type OrderLinesRow struct {
-	Seat     stock.SeatID
-	Type     int16
-	Face     int64
-	Fee      int64
-	Tax      int64
-	Refund   uuid.NullUUID
-	Label    string
-	Category int16
-}
-
-// Returns an order's lines with their seat labels. OFFSET 0 forces a lookup by key; without statistics, the planner
-// would scan all seats of the event.
-func (q *Queries) OrderLines(ctx context.Context, event stock.EventID, iD uuid.UUID) ([]OrderLinesRow, error) {
-	rows, err := q.db.QueryContext(ctx, OrderLines, event, iD)
-	if err != nil {
-		return nil, err
-	}
-	defer rows.Close()
-	items := []OrderLinesRow{}
-	for rows.Next() {
-		var i OrderLinesRow
-		if err := rows.Scan(
-			&i.Seat,
-			&i.Type,
-			&i.Face,
-			&i.Fee,
-			&i.Tax,
-			&i.Refund,
-			&i.Label,
-			&i.Category,
-		); err != nil {
-			return nil, err
-		}
-		items = append(items, i)
-	}
-	if err := rows.Close(); err != nil {
-		return nil, err
-	}
-	if err := rows.Err(); err != nil {
-		return nil, err
-	}
-	return items, nil
 }
 
 const OrderMove = `-- name: OrderMove :one
@@ -319,69 +215,138 @@ func (q *Queries) OrdersOverdue(ctx context.Context, now time.Time, stuck bool, 
 	return items, nil
 }
 
-const OrdersPaid = `-- name: OrdersPaid :many
-SELECT w.id::uuid AS id, o.event, o.hold, o.attempt, h.segment, e.uid, e.valid_until,
-       coalesce(p.id, '00000000-0000-0000-0000-000000000000')::uuid AS payment,
-           coalesce(p.provider, '')::text AS provider, coalesce(p.provider_ref, '')::text AS provider_ref,
-       coalesce(p.amount, 0)::bigint AS amount,
-       ARRAY(SELECT l.seat FROM ledger.order_lines l WHERE l.order_id = w.id ORDER BY l.seat)::bigint[] AS seats,
-       ARRAY(SELECT l.type FROM ledger.order_lines l WHERE l.order_id = w.id ORDER BY l.seat)::int[] AS types
-  FROM unnest($1::uuid[]) AS w(id),
-       LATERAL (SELECT x.event, x.hold, x.attempt FROM ledger.orders x WHERE x.id = w.id
-           AND x.state = ledger.order_state('paid') OFFSET 0) o,
-       LATERAL (SELECT x.segment FROM ledger.holds x WHERE x.id = o.hold OFFSET 0) h,
-       LATERAL (SELECT x.uid, coalesce(x.ends_at, x.starts_at + interval '24 hours')::timestamptz AS valid_until
-           FROM ledger.events x WHERE x.id = o.event OFFSET 0) e
-  LEFT JOIN LATERAL (SELECT x.id, x.provider, x.provider_ref, x.amount FROM ledger.payments x
-      WHERE x.order_id = w.id AND x.placed OFFSET 0) p ON true
- WHERE NOT ledger.halted()
+const OrdersPaid = `-- name: OrdersPaid :one
+SELECT ledger.orders_paid($1::uuid[])::json
 `
 
-type OrdersPaidRow struct {
-	ID          uuid.UUID
-	Event       stock.EventID
-	Hold        uuid.UUID
-	Attempt     int32
-	Segment     stock.SegmentNo
-	Uid         uuid.UUID
-	ValidUntil  time.Time
-	Payment     uuid.UUID
-	Provider    string
-	ProviderRef string
-	Amount      int64
-	Seats       []int64
-	Types       []int32
+func (q *Queries) OrdersPaid(ctx context.Context, ids []uuid.UUID) (json.RawMessage, error) {
+	row := q.db.QueryRowContext(ctx, OrdersPaid, pq.Array(ids))
+	var column_1 json.RawMessage
+	err := row.Scan(&column_1)
+	return column_1, err
 }
 
-// Returns the data needed to capture and issue paid orders, in one round trip. OFFSET 0 forces lookups by key. During a
-// halt it returns no order, so that no payment is captured.
-func (q *Queries) OrdersPaid(ctx context.Context, ids []uuid.UUID) ([]OrdersPaidRow, error) {
-	rows, err := q.db.QueryContext(ctx, OrdersPaid, pq.Array(ids))
+const OrdersRead = `-- name: OrdersRead :many
+
+SELECT w.n::int AS n, o.event, o.hold, o.state, o.ver, o.attempt, o.buyer_ref, o.total, o.currency, o.paying_until,
+    o.created_at, o.updated_at, h.segment, h.part, h.deadline, h.max_expires_at,
+    (o.state = ledger.order_state('paying') AND EXISTS (SELECT 1 FROM ledger.late_payments x
+        WHERE x.order_id = w.id AND x.attempt = o.attempt OFFSET 0))::boolean AS late,
+    array_to_json(ARRAY(SELECT r FROM (
+        SELECT l.seat, l.type, l.face, l.fee, l.tax, l.refund,
+               coalesce(s.label, (SELECT g.name || '#' || (l.seat & 16777215) FROM ledger.segments g
+                   WHERE g.event = o.event AND g.segment = (l.seat >> 24)::int)) AS label,
+               coalesce(s.category, (SELECT g.category FROM ledger.segments g
+                   WHERE g.event = o.event AND g.segment = (l.seat >> 24)::int)) AS category
+          FROM ledger.order_lines l LEFT JOIN LATERAL (SELECT x.label, x.category FROM ledger.seats x
+              WHERE x.event = o.event AND x.seat = l.seat OFFSET 0) s ON true
+         WHERE l.order_id = w.id ORDER BY l.seat) r))::json AS lines,
+    array_to_json(ARRAY(SELECT r FROM (
+        SELECT p.id, p.order_id AS "OrderID", p.attempt, p.provider, p.provider_ref AS "ProviderRef",
+               p.pay_url AS "PayUrl", p.key, p.amount, p.currency, p.state, p.placed, p.captured, p.refunded
+          FROM ledger.payments p WHERE o.attempt > 0 AND p.order_id = w.id
+         ORDER BY p.attempt, p.created_at) r))::json AS payments,
+    (CASE WHEN w.with_tickets THEN ledger.order_tickets(w.id, o.event) ELSE 'null' END)::json AS tickets
+  FROM (SELECT unnest($1::uuid[]) AS id, unnest($2::boolean[]) AS with_tickets,
+               generate_series(1, cardinality($1::uuid[])) AS n) w,
+       LATERAL (SELECT x.event, x.hold, x.state, x.ver, x.attempt, x.buyer_ref, x.total, x.currency, x.paying_until,
+           x.created_at, x.updated_at FROM ledger.orders x WHERE x.id = w.id OFFSET 0) o,
+       LATERAL (SELECT x.segment, x.part, x.deadline, x.max_expires_at FROM ledger.holds x
+           WHERE x.id = o.hold OFFSET 0) h
+`
+
+type OrdersReadRow struct {
+	N            int32
+	Event        stock.EventID
+	Hold         uuid.UUID
+	State        int16
+	Ver          int32
+	Attempt      int32
+	BuyerRef     string
+	Total        int64
+	Currency     string
+	PayingUntil  sql.NullTime
+	CreatedAt    time.Time
+	UpdatedAt    time.Time
+	Segment      stock.SegmentNo
+	Part         int32
+	Deadline     time.Time
+	MaxExpiresAt time.Time
+	Late         bool
+	Lines        json.RawMessage
+	Payments     json.RawMessage
+	Tickets      json.RawMessage
+}
+
+// Orders. Functions are in ledger/functions/order_*.sql and payment.sql.
+// Returns orders with their lines and payments, as JSON for the types of package ledger. For the entries marked in
+// with_tickets, it adds the tickets, their change counts and the event's ticket rules. n is the entry's index, from 1.
+// An area's unit may have no seat row before it is pinned. OFFSET 0 forces lookups by key.
+func (q *Queries) OrdersRead(ctx context.Context, ids []uuid.UUID, withTickets []bool) ([]OrdersReadRow, error) {
+	rows, err := q.db.QueryContext(ctx, OrdersRead, pq.Array(ids), pq.Array(withTickets))
 	if err != nil {
 		return nil, err
 	}
 	defer rows.Close()
-	items := []OrdersPaidRow{}
+	items := []OrdersReadRow{}
 	for rows.Next() {
-		var i OrdersPaidRow
+		var i OrdersReadRow
 		if err := rows.Scan(
-			&i.ID,
+			&i.N,
 			&i.Event,
 			&i.Hold,
+			&i.State,
+			&i.Ver,
 			&i.Attempt,
+			&i.BuyerRef,
+			&i.Total,
+			&i.Currency,
+			&i.PayingUntil,
+			&i.CreatedAt,
+			&i.UpdatedAt,
 			&i.Segment,
-			&i.Uid,
-			&i.ValidUntil,
-			&i.Payment,
-			&i.Provider,
-			&i.ProviderRef,
-			&i.Amount,
-			pq.Array(&i.Seats),
-			pq.Array(&i.Types),
+			&i.Part,
+			&i.Deadline,
+			&i.MaxExpiresAt,
+			&i.Late,
+			&i.Lines,
+			&i.Payments,
+			&i.Tickets,
 		); err != nil {
 			return nil, err
 		}
 		items = append(items, i)
+	}
+	if err := rows.Close(); err != nil {
+		return nil, err
+	}
+	if err := rows.Err(); err != nil {
+		return nil, err
+	}
+	return items, nil
+}
+
+const OrdersSettled = `-- name: OrdersSettled :many
+SELECT w.id::uuid FROM unnest($1::uuid[]) AS w(id),
+       LATERAL (SELECT x.state FROM ledger.orders x WHERE x.id = w.id OFFSET 0) o
+ WHERE o.state NOT IN (ledger.order_state('paying'), ledger.order_state('paid'), ledger.order_state('stuck'))
+    OR EXISTS (SELECT 1 FROM ledger.late_payments x WHERE x.order_id = w.id AND x.state = 'offered' OFFSET 0)
+`
+
+// Returns the orders among ids that no longer wait for a payment or for their tickets, or that offer other seats.
+func (q *Queries) OrdersSettled(ctx context.Context, ids []uuid.UUID) ([]uuid.UUID, error) {
+	rows, err := q.db.QueryContext(ctx, OrdersSettled, pq.Array(ids))
+	if err != nil {
+		return nil, err
+	}
+	defer rows.Close()
+	items := []uuid.UUID{}
+	for rows.Next() {
+		var w_id uuid.UUID
+		if err := rows.Scan(&w_id); err != nil {
+			return nil, err
+		}
+		items = append(items, w_id)
 	}
 	if err := rows.Close(); err != nil {
 		return nil, err
@@ -442,12 +407,13 @@ func (q *Queries) PaymentBegin(ctx context.Context, iD uuid.UUID, maxAttempts in
 }
 
 const PaymentTake = `-- name: PaymentTake :one
-SELECT (ledger.payment_bodies($1::text[], $2::text[], $3::bytea[],
-    $4::timestamptz) ||
-       ledger.payment_take($1::text[], $2::text[], $5::text[],
-           $6::text[], $7::bigint[], $8::text[],
-       $9::timestamptz[], $10::bytea[], $11::uuid[],
-           $4::timestamptz))::bytea
+SELECT t.verdicts::bytea AS verdicts,
+       ledger.orders_paid(ARRAY(SELECT encode(substr(t.verdicts, i, 16), 'hex')::uuid
+           FROM generate_series(2, length(t.verdicts), 17) i))::json AS paid
+  FROM (SELECT ledger.payment_bodies($1::text[], $2::text[], $3::bytea[], $4::timestamptz) ||
+               ledger.payment_take($1::text[], $2::text[], $5::text[], $6::text[], $7::bigint[],
+                   $8::text[], $9::timestamptz[], $10::bytea[], $11::uuid[],
+                   $4::timestamptz) AS verdicts OFFSET 0) t
 `
 
 type PaymentTakeParams struct {
@@ -464,9 +430,14 @@ type PaymentTakeParams struct {
 	Refunds    []uuid.UUID
 }
 
+type PaymentTakeRow struct {
+	Verdicts []byte
+	Paid     json.RawMessage
+}
+
 // Stores and applies payment events. Their raw bodies commit with them, but in a separate, unhashed table, because they
-// contain personal data and expire.
-func (q *Queries) PaymentTake(ctx context.Context, arg PaymentTakeParams) ([]byte, error) {
+// contain personal data and expire. It also returns the events' orders that are now paid.
+func (q *Queries) PaymentTake(ctx context.Context, arg PaymentTakeParams) (PaymentTakeRow, error) {
 	row := q.db.QueryRowContext(ctx, PaymentTake,
 		pq.Array(arg.Providers),
 		pq.Array(arg.Ids),
@@ -480,8 +451,25 @@ func (q *Queries) PaymentTake(ctx context.Context, arg PaymentTakeParams) ([]byt
 		pq.Array(arg.Digests),
 		pq.Array(arg.Refunds),
 	)
-	var column_1 []byte
-	err := row.Scan(&column_1)
+	var i PaymentTakeRow
+	err := row.Scan(&i.Verdicts, &i.Paid)
+	return i, err
+}
+
+const PaymentsBeginTogether = `-- name: PaymentsBeginTogether :one
+SELECT ledger.payment_begin_together($1::uuid[], $2::int[], $3::timestamptz[],
+    $4::timestamptz[])::int[]
+`
+
+func (q *Queries) PaymentsBeginTogether(ctx context.Context, ids []uuid.UUID, maxAttempts []int32, until []time.Time, now []time.Time) ([]int32, error) {
+	row := q.db.QueryRowContext(ctx, PaymentsBeginTogether,
+		pq.Array(ids),
+		pq.Array(maxAttempts),
+		pq.Array(until),
+		pq.Array(now),
+	)
+	var column_1 []int32
+	err := row.Scan(pq.Array(&column_1))
 	return column_1, err
 }
 

@@ -197,21 +197,45 @@ func (q *Queries) OutboxTake(ctx context.Context, lease time.Time, now time.Time
 	return items, nil
 }
 
-const PaymentNamed = `-- name: PaymentNamed :one
-SELECT coalesce(ledger.payment_named($1::text, $2::text, $3::text,
-    $4::uuid), '')::text
+const PaymentsNamed = `-- name: PaymentsNamed :many
+SELECT w.n::int AS n, coalesce(ledger.payment_named(w.provider, w.name, w.also, w.payment), '')::text AS ref
+  FROM (SELECT unnest($1::text[]) AS provider, unnest($2::text[]) AS name, unnest($3::text[]) AS also,
+               unnest($4::uuid[]) AS payment, generate_series(1, cardinality($2::text[])) AS n
+         ORDER BY 1, 2) w
 `
 
-func (q *Queries) PaymentNamed(ctx context.Context, provider string, name string, also string, payment uuid.UUID) (string, error) {
-	row := q.db.QueryRowContext(ctx, PaymentNamed,
-		provider,
-		name,
-		also,
-		payment,
+type PaymentsNamedRow struct {
+	N   int32
+	Ref string
+}
+
+// n is the entry's index, from 1. Entries are sorted, so that concurrent calls store aliases in the same order.
+func (q *Queries) PaymentsNamed(ctx context.Context, providers []string, names []string, aliases []string, payments []uuid.UUID) ([]PaymentsNamedRow, error) {
+	rows, err := q.db.QueryContext(ctx, PaymentsNamed,
+		pq.Array(providers),
+		pq.Array(names),
+		pq.Array(aliases),
+		pq.Array(payments),
 	)
-	var column_1 string
-	err := row.Scan(&column_1)
-	return column_1, err
+	if err != nil {
+		return nil, err
+	}
+	defer rows.Close()
+	items := []PaymentsNamedRow{}
+	for rows.Next() {
+		var i PaymentsNamedRow
+		if err := rows.Scan(&i.N, &i.Ref); err != nil {
+			return nil, err
+		}
+		items = append(items, i)
+	}
+	if err := rows.Close(); err != nil {
+		return nil, err
+	}
+	if err := rows.Err(); err != nil {
+		return nil, err
+	}
+	return items, nil
 }
 
 const SandboxDecide = `-- name: SandboxDecide :one
@@ -236,7 +260,7 @@ type SandboxDecideParams struct {
 	DueAt     time.Time
 }
 
-// Stores the buyer's decision and enqueues its webhook or next step in one commit, so that neither is lost.
+// Changes a payment's state and enqueues its next step in one commit, so that neither is lost.
 func (q *Queries) SandboxDecide(ctx context.Context, arg SandboxDecideParams) (int64, error) {
 	row := q.db.QueryRowContext(ctx, SandboxDecide,
 		arg.ToState,
@@ -290,9 +314,9 @@ func (q *Queries) SandboxDispute(ctx context.Context, arg SandboxDisputeParams) 
 	return column_1, err
 }
 
-const SandboxGet = `-- name: SandboxGet :one
+const SandboxGet = `-- name: SandboxGet :many
 SELECT ref, payment, order_id, amount, currency, return_url, webhook_url, pay_by, state, refunded, refunds, dispute
-    FROM ledger.sandbox_payments WHERE ref = $1
+    FROM ledger.sandbox_payments WHERE ref = ANY ($1::text[])
 `
 
 type SandboxGetRow struct {
@@ -310,55 +334,74 @@ type SandboxGetRow struct {
 	Dispute    string
 }
 
-func (q *Queries) SandboxGet(ctx context.Context, ref string) (SandboxGetRow, error) {
-	row := q.db.QueryRowContext(ctx, SandboxGet, ref)
-	var i SandboxGetRow
-	err := row.Scan(
-		&i.Ref,
-		&i.Payment,
-		&i.OrderID,
-		&i.Amount,
-		&i.Currency,
-		&i.ReturnUrl,
-		&i.WebhookUrl,
-		&i.PayBy,
-		&i.State,
-		&i.Refunded,
-		&i.Refunds,
-		&i.Dispute,
-	)
-	return i, err
+func (q *Queries) SandboxGet(ctx context.Context, refs []string) ([]SandboxGetRow, error) {
+	rows, err := q.db.QueryContext(ctx, SandboxGet, pq.Array(refs))
+	if err != nil {
+		return nil, err
+	}
+	defer rows.Close()
+	items := []SandboxGetRow{}
+	for rows.Next() {
+		var i SandboxGetRow
+		if err := rows.Scan(
+			&i.Ref,
+			&i.Payment,
+			&i.OrderID,
+			&i.Amount,
+			&i.Currency,
+			&i.ReturnUrl,
+			&i.WebhookUrl,
+			&i.PayBy,
+			&i.State,
+			&i.Refunded,
+			&i.Refunds,
+			&i.Dispute,
+		); err != nil {
+			return nil, err
+		}
+		items = append(items, i)
+	}
+	if err := rows.Close(); err != nil {
+		return nil, err
+	}
+	if err := rows.Err(); err != nil {
+		return nil, err
+	}
+	return items, nil
 }
 
 const SandboxInsert = `-- name: SandboxInsert :exec
 INSERT INTO ledger.sandbox_payments(ref, payment, order_id, amount, currency, return_url, webhook_url, pay_by, state)
-VALUES ($1, $2, $3, $4, $5,
-    $6, $7, $8, $9) ON CONFLICT DO NOTHING
+SELECT unnest($1::text[]), unnest($2::uuid[]), unnest($3::uuid[]), unnest($4::bigint[]),
+       unnest($5::text[]), unnest($6::text[]), unnest($7::text[]),
+       unnest($8::timestamptz[]), unnest($9::text[])
+ ORDER BY 1
+    ON CONFLICT DO NOTHING
 `
 
 type SandboxInsertParams struct {
-	Ref        string
-	Payment    uuid.UUID
-	OrderID    uuid.UUID
-	Amount     int64
-	Currency   string
-	ReturnUrl  string
-	WebhookUrl string
-	PayBy      time.Time
-	State      string
+	Refs        []string
+	Payments    []uuid.UUID
+	Orders      []uuid.UUID
+	Amounts     []int64
+	Currencies  []string
+	ReturnUrls  []string
+	WebhookUrls []string
+	Deadlines   []time.Time
+	States      []string
 }
 
 func (q *Queries) SandboxInsert(ctx context.Context, arg SandboxInsertParams) error {
 	_, err := q.db.ExecContext(ctx, SandboxInsert,
-		arg.Ref,
-		arg.Payment,
-		arg.OrderID,
-		arg.Amount,
-		arg.Currency,
-		arg.ReturnUrl,
-		arg.WebhookUrl,
-		arg.PayBy,
-		arg.State,
+		pq.Array(arg.Refs),
+		pq.Array(arg.Payments),
+		pq.Array(arg.Orders),
+		pq.Array(arg.Amounts),
+		pq.Array(arg.Currencies),
+		pq.Array(arg.ReturnUrls),
+		pq.Array(arg.WebhookUrls),
+		pq.Array(arg.Deadlines),
+		pq.Array(arg.States),
 	)
 	return err
 }
@@ -431,4 +474,72 @@ UPDATE ledger.sandbox_payments SET refunds = $1, updated_at = clock_timestamp()
 func (q *Queries) SandboxRefundsAre(ctx context.Context, refunds string, ref string) error {
 	_, err := q.db.ExecContext(ctx, SandboxRefundsAre, refunds, ref)
 	return err
+}
+
+const SandboxTransitions = `-- name: SandboxTransitions :many
+WITH moved AS (
+    UPDATE ledger.sandbox_payments p SET state = w.to_state, updated_at = clock_timestamp()
+      FROM (SELECT unnest($1::text[]) AS ref, unnest($2::text[]) AS from_state,
+                   unnest($3::text[]) AS to_state, unnest($4::boolean[]) AS resend,
+                   generate_series(1, cardinality($1::text[])) AS n ORDER BY 1) w
+     WHERE p.ref = ANY (ARRAY[w.ref]) AND p.state = w.from_state
+    RETURNING w.n, w.resend, p.ref, p.payment, p.order_id, p.amount, p.currency, p.return_url, p.state),
+queued AS (
+    INSERT INTO ledger.outbox(dedup, topic, payload, due_at)
+        SELECT 'sandbox-webhook:' || gen_random_uuid(), 'sandbox-webhook',
+               jsonb_build_object('states', jsonb_object_agg(m.ref, m.state)), $5::timestamptz
+          FROM moved m WHERE m.resend HAVING count(*) > 0)
+SELECT n::int, ref, payment, order_id, amount, currency, return_url, state FROM moved
+`
+
+type SandboxTransitionsRow struct {
+	N         int32
+	Ref       string
+	Payment   uuid.UUID
+	OrderID   uuid.UUID
+	Amount    int64
+	Currency  string
+	ReturnUrl string
+	State     string
+}
+
+// Stores buyers' decisions, and returns the payments that were in the expected state, with their index from 1. The same
+// commit enqueues one job that resends the webhooks of those marked in resend, so that a crash loses none. It locks
+// payments in the same order as SandboxMove.
+func (q *Queries) SandboxTransitions(ctx context.Context, refs []string, fromStates []string, toStates []string, resend []bool, due time.Time) ([]SandboxTransitionsRow, error) {
+	rows, err := q.db.QueryContext(ctx, SandboxTransitions,
+		pq.Array(refs),
+		pq.Array(fromStates),
+		pq.Array(toStates),
+		pq.Array(resend),
+		due,
+	)
+	if err != nil {
+		return nil, err
+	}
+	defer rows.Close()
+	items := []SandboxTransitionsRow{}
+	for rows.Next() {
+		var i SandboxTransitionsRow
+		if err := rows.Scan(
+			&i.N,
+			&i.Ref,
+			&i.Payment,
+			&i.OrderID,
+			&i.Amount,
+			&i.Currency,
+			&i.ReturnUrl,
+			&i.State,
+		); err != nil {
+			return nil, err
+		}
+		items = append(items, i)
+	}
+	if err := rows.Close(); err != nil {
+		return nil, err
+	}
+	if err := rows.Err(); err != nil {
+		return nil, err
+	}
+	return items, nil
 }

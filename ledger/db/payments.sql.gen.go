@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/google/uuid"
+	"github.com/lib/pq"
 )
 
 const OrphanRefunded = `-- name: OrphanRefunded :exec
@@ -72,42 +73,6 @@ func (q *Queries) PaymentByRef(ctx context.Context, provider string, providerRef
 	return i, err
 }
 
-const PaymentInsert = `-- name: PaymentInsert :exec
-
-INSERT INTO ledger.payments(id, order_id, attempt, provider, provider_ref, pay_url, key, amount, currency, state)
-VALUES ($1, $2, $3, $4, $5,
-    $6, $7, $8, $9, 'created')
-ON CONFLICT (order_id, attempt, provider) DO NOTHING
-`
-
-type PaymentInsertParams struct {
-	ID          uuid.UUID
-	OrderID     uuid.UUID
-	Attempt     int32
-	Provider    string
-	ProviderRef string
-	PayUrl      string
-	Key         uuid.UUID
-	Amount      int64
-	Currency    string
-}
-
-// Payments.
-func (q *Queries) PaymentInsert(ctx context.Context, arg PaymentInsertParams) error {
-	_, err := q.db.ExecContext(ctx, PaymentInsert,
-		arg.ID,
-		arg.OrderID,
-		arg.Attempt,
-		arg.Provider,
-		arg.ProviderRef,
-		arg.PayUrl,
-		arg.Key,
-		arg.Amount,
-		arg.Currency,
-	)
-	return err
-}
-
 const PaymentState = `-- name: PaymentState :exec
 UPDATE ledger.payments SET state = $1, updated_at = $2
     WHERE id = $3 AND state IN ('created', 'authorized')
@@ -119,60 +84,40 @@ func (q *Queries) PaymentState(ctx context.Context, state string, now time.Time,
 	return err
 }
 
-const PaymentsOfOrder = `-- name: PaymentsOfOrder :many
-SELECT id, order_id, attempt, provider, provider_ref, pay_url, key, amount, currency, state, placed, captured, refunded
-    FROM ledger.payments WHERE order_id = $1 ORDER BY attempt, created_at
+const PaymentsCreate = `-- name: PaymentsCreate :exec
+
+INSERT INTO ledger.payments(id, order_id, attempt, provider, provider_ref, pay_url, key, amount, currency, state)
+SELECT unnest($1::uuid[]), unnest($2::uuid[]), unnest($3::int[]), unnest($4::text[]),
+       unnest($5::text[]), unnest($6::text[]), unnest($7::uuid[]), unnest($8::bigint[]),
+       unnest($9::text[]), 'created'
+ ORDER BY 1
+    ON CONFLICT (order_id, attempt, provider) DO NOTHING
 `
 
-type PaymentsOfOrderRow struct {
-	ID          uuid.UUID
-	OrderID     uuid.UUID
-	Attempt     int32
-	Provider    string
-	ProviderRef string
-	PayUrl      string
-	Key         uuid.UUID
-	Amount      int64
-	Currency    string
-	State       string
-	Placed      bool
-	Captured    int64
-	Refunded    int64
+type PaymentsCreateParams struct {
+	Ids        []uuid.UUID
+	Orders     []uuid.UUID
+	Attempts   []int32
+	Providers  []string
+	Refs       []string
+	Urls       []string
+	Keys       []uuid.UUID
+	Amounts    []int64
+	Currencies []string
 }
 
-func (q *Queries) PaymentsOfOrder(ctx context.Context, orderID uuid.UUID) ([]PaymentsOfOrderRow, error) {
-	rows, err := q.db.QueryContext(ctx, PaymentsOfOrder, orderID)
-	if err != nil {
-		return nil, err
-	}
-	defer rows.Close()
-	items := []PaymentsOfOrderRow{}
-	for rows.Next() {
-		var i PaymentsOfOrderRow
-		if err := rows.Scan(
-			&i.ID,
-			&i.OrderID,
-			&i.Attempt,
-			&i.Provider,
-			&i.ProviderRef,
-			&i.PayUrl,
-			&i.Key,
-			&i.Amount,
-			&i.Currency,
-			&i.State,
-			&i.Placed,
-			&i.Captured,
-			&i.Refunded,
-		); err != nil {
-			return nil, err
-		}
-		items = append(items, i)
-	}
-	if err := rows.Close(); err != nil {
-		return nil, err
-	}
-	if err := rows.Err(); err != nil {
-		return nil, err
-	}
-	return items, nil
+// Payments.
+func (q *Queries) PaymentsCreate(ctx context.Context, arg PaymentsCreateParams) error {
+	_, err := q.db.ExecContext(ctx, PaymentsCreate,
+		pq.Array(arg.Ids),
+		pq.Array(arg.Orders),
+		pq.Array(arg.Attempts),
+		pq.Array(arg.Providers),
+		pq.Array(arg.Refs),
+		pq.Array(arg.Urls),
+		pq.Array(arg.Keys),
+		pq.Array(arg.Amounts),
+		pq.Array(arg.Currencies),
+	)
+	return err
 }

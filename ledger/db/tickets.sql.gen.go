@@ -395,6 +395,7 @@ func (q *Queries) TicketChangesOfOrder(ctx context.Context, orderID uuid.UUID) (
 }
 
 const TicketGet = `-- name: TicketGet :one
+
 SELECT t.id, t.order_id, t.event, t.seat, t.type, t.code, t.issued_at, t.voided_at,
     coalesce(t.void_reason, '')::text AS void_reason, t.transferred, t.owner_ref,
        s.label, s.category, g.section, g.name AS section_name, (h.ticket IS NOT NULL)::boolean AS named,
@@ -435,6 +436,7 @@ type TicketGetRow struct {
 	CheckedIn      bool
 }
 
+// Tickets, check-ins and invoices.
 func (q *Queries) TicketGet(ctx context.Context, id uuid.UUID) (TicketGetRow, error) {
 	row := q.db.QueryRowContext(ctx, TicketGet, id)
 	var i TicketGetRow
@@ -739,98 +741,6 @@ func (q *Queries) TicketsKnown(ctx context.Context, ids []uuid.UUID) ([]TicketsK
 			&i.Type,
 			&i.IssuedAt,
 			&i.VoidReason,
-		); err != nil {
-			return nil, err
-		}
-		items = append(items, i)
-	}
-	if err := rows.Close(); err != nil {
-		return nil, err
-	}
-	if err := rows.Err(); err != nil {
-		return nil, err
-	}
-	return items, nil
-}
-
-const TicketsOfOrder = `-- name: TicketsOfOrder :many
-
-SELECT t.id, t.order_id, t.event, t.seat, t.type, t.code, t.issued_at, t.voided_at,
-    coalesce(t.void_reason, '')::text AS void_reason, t.transferred, t.owner_ref,
-       s.label, s.category, g.section, g.name AS section_name, (h.ticket IS NOT NULL)::boolean AS named,
-           coalesce(h.name, '')::text AS holder, h.document, h.salt,
-       f.id AS offer, f.expires_at AS offer_expires_at, f.code_hash AS offer_hash,
-       ledger.checked_in(t.order_id, t.seat)::boolean AS checked_in
-  FROM ledger.tickets t
-  LEFT JOIN ledger.ticket_holders h ON h.ticket = t.id
-  LEFT JOIN ledger.ticket_offers f ON f.ticket = t.id AND f.state = 'open',
-       LATERAL (SELECT x.label, x.category, x.segment FROM ledger.seats x
-           WHERE x.event = t.event AND x.seat = t.seat OFFSET 0) s,
-       LATERAL (SELECT x.section, x.name FROM ledger.segments x
-           WHERE x.event = t.event AND x.segment = s.segment OFFSET 0) g
- WHERE t.order_id = $1 ORDER BY t.seat, t.issued_at
-`
-
-type TicketsOfOrderRow struct {
-	ID             uuid.UUID
-	OrderID        uuid.UUID
-	Event          stock.EventID
-	Seat           stock.SeatID
-	Type           int16
-	Code           string
-	IssuedAt       time.Time
-	VoidedAt       sql.NullTime
-	VoidReason     string
-	Transferred    bool
-	OwnerRef       string
-	Label          string
-	Category       int16
-	Section        string
-	SectionName    string
-	Named          bool
-	Holder         string
-	Document       []byte
-	Salt           []byte
-	Offer          uuid.NullUUID
-	OfferExpiresAt sql.NullTime
-	OfferHash      []byte
-	CheckedIn      bool
-}
-
-// Tickets, check-ins and invoices.
-func (q *Queries) TicketsOfOrder(ctx context.Context, orderID uuid.UUID) ([]TicketsOfOrderRow, error) {
-	rows, err := q.db.QueryContext(ctx, TicketsOfOrder, orderID)
-	if err != nil {
-		return nil, err
-	}
-	defer rows.Close()
-	items := []TicketsOfOrderRow{}
-	for rows.Next() {
-		var i TicketsOfOrderRow
-		if err := rows.Scan(
-			&i.ID,
-			&i.OrderID,
-			&i.Event,
-			&i.Seat,
-			&i.Type,
-			&i.Code,
-			&i.IssuedAt,
-			&i.VoidedAt,
-			&i.VoidReason,
-			&i.Transferred,
-			&i.OwnerRef,
-			&i.Label,
-			&i.Category,
-			&i.Section,
-			&i.SectionName,
-			&i.Named,
-			&i.Holder,
-			&i.Document,
-			&i.Salt,
-			&i.Offer,
-			&i.OfferExpiresAt,
-			&i.OfferHash,
-			&i.CheckedIn,
 		); err != nil {
 			return nil, err
 		}

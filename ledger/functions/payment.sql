@@ -29,6 +29,42 @@ BEGIN
     RETURN v_attempt + 1;
 END $$;
 
+-- Batched fast path of ledger.payment_begin, with one array entry per request. Returns the number of each attempt that
+-- it started, and 0 where the caller must use payment_begin: for any rejection, a multi-segment hold, or a locked
+-- order, which would delay the others.
+CREATE OR REPLACE FUNCTION ledger.payment_begin_together(p_orders uuid[], p_max_attempts int[], p_until timestamptz[],
+    p_now timestamptz[]) RETURNS int[] LANGUAGE plpgsql AS $$
+DECLARE
+    v_attempts int[] := array_fill(0, ARRAY[cardinality(p_orders)]);
+    v_locked uuid[];
+    r record;
+BEGIN
+    PERFORM ledger.reject_if_halted();
+    v_locked := ARRAY(SELECT x.id FROM ledger.orders x WHERE x.id = ANY (p_orders) FOR NO KEY UPDATE SKIP LOCKED);
+    -- A separate statement, so that its snapshot follows the order locks.
+    FOR r IN
+        WITH moved AS (
+            UPDATE ledger.orders o SET ver = o.ver + 1, state = ledger.order_state('paying'), attempt = o.attempt + 1,
+                   paying_until = p_until[u.i], updated_at = p_now[u.i]
+              FROM unnest(p_orders) WITH ORDINALITY u(id, i)
+             WHERE o.id = ANY (ARRAY[u.id]) AND u.id = ANY (v_locked) AND o.attempt < p_max_attempts[u.i]
+               AND o.state = ledger.order_state('pending_payment')
+               AND (SELECT e.cancelled_at IS NULL FROM ledger.events e WHERE e.id = o.event)
+               AND (SELECT h.state = ledger.hold_state('held') AND h.segment > 0
+                           AND h.max_expires_at + interval '3 seconds' > p_now[u.i]
+                      FROM ledger.holds h WHERE h.id = o.hold)
+            RETURNING u.i, o.id, o.ver, o.attempt, o.updated_at),
+        history AS (
+            INSERT INTO ledger.order_events(order_id, ver, prev_ver, from_state, to_state, event, attempt, at)
+                SELECT m.id, m.ver, m.ver - 1, ledger.order_state('pending_payment'), ledger.order_state('paying'),
+                       'pay_start', m.attempt, m.updated_at FROM moved m)
+        SELECT m.i, m.attempt FROM moved m
+    LOOP
+        v_attempts[r.i] := r.attempt;
+    END LOOP;
+    RETURN v_attempts;
+END $$;
+
 -- Applies one event to a known payment. Returns a code of ledger.decide, or 5 the attempt has failed, 6 ignored, 8
 -- wrong amount, 15 late payment. The order is locked before its payments.
 CREATE OR REPLACE FUNCTION ledger.payment_apply(p_payment uuid, p_kind text, p_amount bigint, p_currency text,
@@ -181,13 +217,14 @@ END $$;
 
 -- Stores the non-empty raw bodies of events. Returns zero bytes, so that it can be concatenated with payment_take.
 CREATE OR REPLACE FUNCTION ledger.payment_bodies(e_provider text[], e_id text[], e_body bytea[], p_now timestamptz)
-    RETURNS bytea LANGUAGE sql AS $$
+    RETURNS bytea LANGUAGE plpgsql AS $$
+BEGIN
     INSERT INTO ledger.payment_event_bodies(provider, event_id, body, received_at)
         SELECT b.provider, b.id, b.body, p_now FROM unnest(e_provider, e_id, e_body) b(provider, id, body)
             WHERE length(b.body) > 0
          ORDER BY b.provider, b.id ON CONFLICT DO NOTHING;
-    SELECT ''::bytea
-$$;
+    RETURN '';
+END $$;
 
 -- Resolves a payment from its ID or any provider reference, and returns the reference that it is stored under, or null
 -- if it is unknown. It records p_name and p_also as aliases.

@@ -30,7 +30,7 @@ func newMetrics(reg prometheus.Registerer) *metrics {
 	auto := promauto.With(reg)
 	return &metrics{
 		seconds: auto.NewHistogramVec(prometheus.HistogramOpts{
-			Name: "stockd_api_seconds", Help: "Request duration by route and status, excluding streams.",
+			Name: "stockd_api_seconds", Help: "Request duration by route and status, excluding streams and long polls.",
 			Buckets: []float64{.001, .0025, .005, .01, .025, .05, .1, .25, .5, 1, 2.5, 5},
 		}, []string{"route", "status"}),
 		waited: auto.NewHistogramVec(prometheus.HistogramOpts{
@@ -95,7 +95,7 @@ func (s *server) wrap(rt route) http.Handler {
 		if err != nil {
 			s.writeError(rec, r, err)
 		}
-		if !strings.HasSuffix(rt.path, "/stream") {
+		if !strings.HasSuffix(rt.path, "/stream") && !rest.IsLongPoll(r) {
 			s.metrics.seconds.WithLabelValues(name, strconv.Itoa(rec.status)).Observe(s.Now().Sub(start).Seconds())
 		}
 	})

@@ -102,7 +102,7 @@ func (s *server) addResources(cfg Config) {
 
 func newShared(cfg Config) *rest.Shared {
 	return rest.NewShared(rest.Config{
-		Node: cfg.Node, Orders: cfg.Orders, Access: cfg.Access,
+		Node: cfg.Node, Orders: cfg.Orders, Checkout: checkoutOf(cfg.Orders), Access: cfg.Access,
 		Tokens: cfg.Tokens, KeepAccess: cfg.KeepAccess, RoomKeys: cfg.RoomKeys, Admits: cfg.Admits,
 		Accounts: cfg.Accounts, Pseudonyms: cfg.Pseudonyms,
 		TrustedProxies: cfg.TrustedProxies, InternalKey: cfg.InternalKey, Log: cfg.Log, Now: cfg.Now,

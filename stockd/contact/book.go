@@ -7,8 +7,8 @@ import (
 
 	"github.com/google/uuid"
 
+	"ticketrush/internal/batch"
 	"ticketrush/ledger"
-	"ticketrush/ledger/batch"
 	"ticketrush/stockd/stock"
 )
 
@@ -34,20 +34,21 @@ type Book struct {
 // NewBook returns a Book that encrypts with the current key, and decrypts and searches with all keys.
 func NewBook(l *ledger.DB, current Key, others ...Key) *Book {
 	return &Book{ledger: l, keys: append([]Key{current}, others...),
-		puts: batch.New(batchMax, func(ctx context.Context, all []ledger.Contact) ([]struct{}, error) {
+		puts: batch.New(batchMax, l.Turns(), func(ctx context.Context, all []ledger.Contact) ([]struct{}, error) {
 			return make([]struct{}, len(all)), l.ContactsInsert(ctx, all)
 		})}
 }
 
 // Rest blocks until all pending writes have completed.
-func (b *Book) Rest() { b.puts.Rest() }
+func (b *Book) Rest() { b.puts.Wait() }
 
 func (b *Book) seal(order uuid.UUID, c Contact) ledger.Contact {
 	return ledger.Contact{Order: order, Sealed: b.keys[0].seal(order, c), Addressed: c.Email != "",
 		Words: b.keys[0].hashWords(indexTerms(c.Name))}
 }
 
-func (b *Book) open(order uuid.UUID, sealed []byte) (Contact, error) {
+// Open decrypts the stored contact of an order. It returns ErrNoKey if none of the keys fits.
+func (b *Book) Open(order uuid.UUID, sealed []byte) (Contact, error) {
 	if len(sealed) == 0 {
 		return Contact{}, nil
 	}
@@ -75,13 +76,13 @@ func (b *Book) Get(ctx context.Context, order uuid.UUID) (Contact, error) {
 	if err != nil && !errors.Is(err, ledger.ErrNotFound) {
 		return Contact{}, err
 	}
-	return b.open(order, sealed)
+	return b.Open(order, sealed)
 }
 
 // Correct replaces the e-mail address of an order. Searches for the old address no longer find the order.
 func (b *Book) Correct(ctx context.Context, order uuid.UUID, email string) error {
 	return b.ledger.ContactChange(ctx, order, b.keys[0].Buyer(email, ""), func(sealed []byte) ledger.Contact {
-		c, _ := b.open(order, sealed) // if the key is gone, the name cannot be preserved
+		c, _ := b.Open(order, sealed) // if the key is gone, the name cannot be preserved
 		c.Email = email
 		return b.seal(order, c)
 	})
@@ -133,7 +134,7 @@ func (b *Book) ByName(ctx context.Context, name string, events []int32, limit in
 // OpenGuests decrypts the guests' e-mail addresses in place. It skips those for which no key is configured.
 func (b *Book) OpenGuests(guests []ledger.Guest) []ledger.Guest {
 	for i, g := range guests {
-		if c, err := b.open(g.OrderID, g.Contact); err == nil && c.Email != "" {
+		if c, err := b.Open(g.OrderID, g.Contact); err == nil && c.Email != "" {
 			guests[i].Email = c.Email
 		}
 	}

@@ -9,7 +9,6 @@ import (
 	"github.com/google/uuid"
 
 	"ticketrush/ledger"
-	"ticketrush/stockd/contact"
 	"ticketrush/stockd/stock"
 )
 
@@ -106,15 +105,12 @@ type Status struct {
 
 // Status returns the delivery status of an order's tickets, or nil if the order has no e-mail address.
 func (o *Outbox) Status(ctx context.Context, order uuid.UUID) (status *Status, err error) {
-	buyer, err := o.config.Contacts.Get(ctx, order)
-	if err != nil && !errors.Is(err, contact.ErrNoKey) {
+	last, err := o.ledger.MailOfOrder(ctx, order)
+	if err != nil && !errors.Is(err, ledger.ErrNotFound) {
 		return nil, err
 	}
+	buyer, _ := o.config.Contacts.Open(order, last.Sealed) // a contact that cannot be decrypted has no address
 	if at := strings.LastIndexByte(buyer.Email, '@'); at > 0 {
-		last, err := o.ledger.MailOfOrder(ctx, order)
-		if err != nil && !errors.Is(err, ledger.ErrNotFound) {
-			return nil, err
-		}
 		status = &Status{last.State, string([]rune(buyer.Email)[0]) + "•••" + buyer.Email[at:], last.Reason}
 	}
 	return status, nil

@@ -17,7 +17,7 @@ type store interface {
 	MailLease(ctx context.Context, seconds float64) (ledger.Mail, error)
 	MailLeased(ctx context.Context, tries int32, id uuid.UUID) (bool, error)
 	MailNoticeStep(ctx context.Context, limit int32) (bool, error)
-	MailOfOrder(ctx context.Context, orderID uuid.UUID) (db.MailOfOrderRow, error)
+	MailOfOrder(ctx context.Context, orderID uuid.UUID) (db.MailsOfOrdersRow, error)
 	MailSettle(ctx context.Context, state string, reason string, seconds float64, id uuid.UUID, tries int32) error
 	MailSwitchOn(ctx context.Context, seconds float64) error
 	MailsRequeue(ctx context.Context, ids []uuid.UUID) error

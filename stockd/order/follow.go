@@ -11,30 +11,32 @@ import (
 	"ticketrush/stockd/order/steps"
 )
 
-// followSoon runs Follow for an order in the background, unless it is already running. If followMax orders are in
-// flight, it leaves the order to the periodic sweep.
+// followSoon runs Follow for an order in the background.
 func (s *Service) followSoon(id uuid.UUID) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.running == nil || s.following[id] || len(s.following) >= followMax {
-		return
-	}
-	s.following[id] = true
-	ctx := s.running
-	s.done.Go(func() { s.followOnce(ctx, id) })
+	s.inBackground(id, func(ctx context.Context) error { return s.Follow(ctx, id) })
 }
 
-func (s *Service) followOnce(ctx context.Context, id uuid.UUID) {
-	defer func() {
+// inBackground runs the function that fulfils an order, unless one is already running. If followMax orders are in
+// flight, it leaves the order to the periodic sweep.
+func (s *Service) inBackground(id uuid.UUID, fulfil func(context.Context) error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.running == nil || s.following[id] != nil || len(s.following) >= followMax {
+		return
+	}
+	done := make(chan struct{})
+	s.following[id] = done
+	ctx, cancel := context.WithTimeout(s.running, callTimeout)
+	s.done.Go(func() {
+		defer cancel()
+		if err := fulfil(ctx); err != nil && !errors.Is(err, context.Canceled) {
+			s.log.Warn("failed to complete a paid order; will retry", "order", id, "error", err)
+		}
 		s.mu.Lock()
 		delete(s.following, id)
 		s.mu.Unlock()
-	}()
-	ctx, cancel := context.WithTimeout(ctx, callTimeout)
-	defer cancel()
-	if err := s.Follow(ctx, id); err != nil && !errors.Is(err, context.Canceled) {
-		s.log.Warn("failed to complete a paid order; will retry", "order", id, "error", err)
-	}
+		close(done)
+	})
 }
 
 // Follow fulfils a paid order: it sells the pinned seats, captures the payment and issues the tickets. It is
@@ -44,9 +46,13 @@ func (s *Service) Follow(ctx context.Context, id uuid.UUID) error {
 	if err != nil || o == nil {
 		return err
 	}
+	return s.fulfil(ctx, o)
+}
+
+func (s *Service) fulfil(ctx context.Context, o *ledger.PaidOrder) error {
 	by := &o.Payments[0]
 	if by.ID == uuid.Nil {
-		return fmt.Errorf("invariant violated: order %s is paid but has no payment", id)
+		return fmt.Errorf("invariant violated: order %s is paid but has no payment", o.ID)
 	}
 	return s.steps.Finish(ctx, &o.Order, by, func() error { return s.issue(ctx, o) })
 }
@@ -87,6 +93,7 @@ func (s *Service) issueAll(ctx context.Context, orders []ledger.NewIssue) ([]int
 		if f == ledger.IssuedNow {
 			s.metrics.issued.Inc()
 			s.config.Issued(orders[i].Order)
+			s.waiters.wake(orders[i].Order)
 		}
 	}
 	return found, err

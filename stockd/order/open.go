@@ -1,8 +1,11 @@
 package order
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"slices"
+	"time"
 
 	"github.com/google/uuid"
 
@@ -23,6 +26,22 @@ type OpenRequest struct {
 	Email, Name string // the buyer's; stored only as a pseudonym and an encrypted contact
 	Language    string
 	ClientIP    string
+	// Brief lets Open return a new order without reading it from the ledger. Its lines then have no label or category, and
+	// its creation time is not set.
+	Brief bool
+}
+
+// newOrder returns the order that the request has opened on a hold.
+func (r *OpenRequest) newOrder(hold *stock.HoldView, buyer string) ledger.Order {
+	o := ledger.Order{ID: r.ID, Event: hold.Event, Segment: hold.Segment, Part: int32(stock.CoordinatorOf(hold.ID)),
+		Hold: hold.ID, State: PendingPayment, Ver: 1, Buyer: buyer, Currency: r.Currency,
+		HoldUntil: time.UnixMilli(hold.Deadline), HoldMaxUntil: time.UnixMilli(hold.MaxExpires)}
+	for _, l := range r.Lines {
+		o.Lines = append(o.Lines, ledger.Line{OrderLine: l})
+		o.Total += l.Face + l.Fee + l.Tax
+	}
+	slices.SortFunc(o.Lines, func(a, b ledger.Line) int { return cmp.Compare(a.Seat, b.Seat) })
+	return o
 }
 
 func (r *OpenRequest) contact() contact.Contact {
@@ -62,6 +81,9 @@ func (s *Service) open(ctx context.Context, r OpenRequest) (ledger.Order, stock.
 	}
 	if answer.Code != stock.CodeOK && answer.Code != stock.CodeReplay {
 		return ledger.Order{}, answer, nil
+	}
+	if r.Brief && answer.Code == stock.CodeOK && answer.Hold != nil {
+		return r.newOrder(answer.Hold, buyer), answer, nil
 	}
 	o, err := s.Get(ctx, r.ID)
 	if errors.Is(err, ErrNotFound) && answer.Hold != nil && answer.Hold.Order != uuid.Nil {

@@ -26,6 +26,17 @@ func (s *Service) StartPayment(ctx context.Context, id, key uuid.UUID, provider,
 	if err != nil {
 		return ledger.Payment{}, false, err
 	}
+	return s.Pay(ctx, o, req)
+}
+
+// PayRequest is a request to pay an order.
+type PayRequest = steps.PayRequest
+
+// Pay is like StartPayment, for an order that the caller has just read. A zero req.At means now.
+func (s *Service) Pay(ctx context.Context, o ledger.Order, req PayRequest) (ledger.Payment, bool, error) {
+	if req.At.IsZero() {
+		req.At = s.config.Now()
+	}
 	if o.State == Paying { // an open attempt continues without a write to the ledger
 		if err := s.checkHalt(ctx); err != nil {
 			return ledger.Payment{}, false, err
@@ -33,11 +44,10 @@ func (s *Service) StartPayment(ctx context.Context, id, key uuid.UUID, provider,
 	}
 	if o.Total == 0 {
 		req.Provider = steps.Free
-	} else if err := s.checkProvider(provider, &o); err != nil {
+	} else if err := s.checkProvider(req.Provider, &o); err != nil {
 		return ledger.Payment{}, false, err
 	}
-	p, again, err := s.steps.Pay(ctx, &o, &req)
-	return p, again, err
+	return s.steps.Pay(ctx, &o, &req)
 }
 
 // checkProvider returns an error if the provider is unknown or the order's total is below its minimum.

@@ -31,6 +31,7 @@ func (w *world) namedOrder() uuid.UUID {
 	}
 	w.submitPayPage(p, "success")
 	w.awaitState(o.ID, order.Issued)
+	w.finishOutbox()
 	tickets, err := w.ledger.TicketsOfOrder(w.t.Context(), o.ID)
 	if err != nil {
 		w.t.Fatal(err)
@@ -41,6 +42,15 @@ func (w *world) namedOrder() uuid.UUID {
 		w.t.Fatal(err)
 	}
 	return o.ID
+}
+
+// finishOutbox runs all outbox jobs now, including those that are due later.
+func (w *world) finishOutbox() {
+	w.t.Helper()
+	if _, err := w.ledger.SQL().ExecContext(w.t.Context(), "UPDATE ledger.outbox SET due_at = 'epoch'"); err != nil {
+		w.t.Fatal(err)
+	}
+	w.tidy(w.service)
 }
 
 // dump returns the entire content of the ledger as text.
@@ -124,6 +134,7 @@ func TestRetention(t *testing.T) {
 	for range 3 {
 		w.issueTickets(1)
 	}
+	w.finishOutbox()
 	keep := ledger.Retention{ClientIP: time.Hour, Names: time.Hour, Messages: time.Hour, Webhooks: time.Hour}
 	if ended, err := w.ledger.Retain(t.Context(), keep, 100, w.now()); err != nil || ended.More(1) {
 		t.Errorf("within the retention period: removed %v, %v", ended, err)

@@ -13,8 +13,8 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"ticketrush/internal/admission"
+	"ticketrush/internal/batch"
 	"ticketrush/ledger"
-	"ticketrush/ledger/batch"
 	"ticketrush/stockd/contact"
 	"ticketrush/stockd/order/steps"
 	"ticketrush/stockd/stock"
@@ -145,15 +145,18 @@ type Service struct {
 	steps     steps.Steps
 	contacts  *contact.Book
 
-	facts    *batch.Batcher[ledger.PaymentFact, ledger.FactVerdict]
+	facts    *batch.Batcher[ledger.PaymentFact, appliedEvent]
 	paid     *batch.Batcher[uuid.UUID, *ledger.PaidOrder]
 	issues   *batch.Batcher[ledger.NewIssue, int32]
 	captures chan struct{} // semaphore for concurrent captures
 	calls    chan struct{} // wakes the outbox worker
 
-	mu        sync.Mutex         // guards the fields below
-	following map[uuid.UUID]bool // orders for which Follow is running in the background
-	running   context.Context    // the workers' context; nil while they are stopped
+	waiters waiters
+
+	mu sync.Mutex // guards the fields below
+	// following has the orders that are being fulfilled in the background. Their channel is closed when that ends.
+	following map[uuid.UUID]chan struct{}
+	running   context.Context // the workers' context; nil while they are stopped
 	stop      context.CancelFunc
 
 	done sync.WaitGroup
@@ -167,14 +170,15 @@ func New(config Config, l *ledger.DB, st Stock, providers map[string]Provider, l
 	}
 	s := &Service{
 		config: config, ledger: l, stock: st, providers: providers, log: log, metrics: newMetrics(reg),
-		captures: make(chan struct{}, config.CapturesAtOnce), calls: make(chan struct{}, 1), following: map[uuid.UUID]bool{},
+		captures: make(chan struct{}, config.CapturesAtOnce), calls: make(chan struct{}, 1),
+		following: map[uuid.UUID]chan struct{}{},
 	}
 	s.steps = steps.Steps{World: stepsWorld{l, s}, Rules: steps.Rules{Attempts: config.Attempts, PayFor: config.PayFor,
 		StuckFor: config.StuckFor, OfferFor: config.OfferFor, LateHold: lateHold, PayGrace: payGrace}}
 	s.contacts = contact.NewBook(l, config.Pseudonyms, config.OtherPseudonyms...)
-	s.facts = batch.New(decideMax, s.commitEvents)
-	s.paid = batch.New(readMax, s.readPaid)
-	s.issues = batch.New(issueMax, s.issueAll)
+	s.facts = batch.New(decideMax, l.Turns(), s.commitEvents)
+	s.paid = batch.New(readMax, l.Turns(), s.readPaid)
+	s.issues = batch.New(issueMax, l.Turns(), s.issueAll)
 	return s, nil
 }
 
@@ -186,6 +190,7 @@ func (s *Service) Start() {
 	s.running, s.stop = ctx, cancel
 	s.mu.Unlock()
 	s.done.Go(func() { s.runOutbox(ctx) })
+	s.startWorker(ctx, waitTick, "failed to check the orders that clients wait for", s.checkWaiters)
 	s.startWorker(ctx, s.config.Every, "failed to process some unfinished orders", s.sweepWorker())
 	s.startWorker(ctx, s.config.Every, "failed to compare check-ins with the ledger", s.admissionsWorker())
 	s.startWorker(ctx, retainEvery, "failed to remove data past its retention period", s.Retain)
@@ -225,9 +230,9 @@ func (s *Service) Stop() {
 	s.running = nil
 	s.mu.Unlock()
 	s.done.Wait()
-	s.facts.Rest()
-	s.paid.Rest()
-	s.issues.Rest()
+	s.facts.Wait()
+	s.paid.Wait()
+	s.issues.Wait()
 	s.contacts.Rest()
 }
 
@@ -260,13 +265,4 @@ type TooLittle struct {
 func (e *TooLittle) Error() string {
 	return fmt.Sprintf("%s requires at least %d minor units of %s, but the order total is %d", e.Provider,
 		e.Least, e.Currency, e.Total)
-}
-
-// Get returns an order, or ErrNotFound.
-func (s *Service) Get(ctx context.Context, id uuid.UUID) (ledger.Order, error) {
-	o, err := s.ledger.OrderGet(ctx, id)
-	if errors.Is(err, ledger.ErrNotFound) {
-		return o, ErrNotFound
-	}
-	return o, err
 }

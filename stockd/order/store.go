@@ -35,13 +35,16 @@ type orderStore interface {
 		now time.Time) (uuid.UUID, error)
 	MassRefundsOpen(ctx context.Context) ([]uuid.UUID, error)
 	OrderGet(ctx context.Context, id uuid.UUID) (ledger.Order, error)
+	OrderRead(ctx context.Context, id uuid.UUID, withTickets bool) (ledger.OrderRecord, error)
 	OrdersKnown(ctx context.Context, ids []uuid.UUID) ([]ledger.OrderSummary, error)
 	OrdersOverdue(ctx context.Context, now time.Time, stuck bool, count int32) ([]uuid.UUID, error)
 	OrdersPaid(ctx context.Context, ids []uuid.UUID) (map[uuid.UUID]ledger.PaidOrder, error)
+	OrdersSettled(ctx context.Context, ids []uuid.UUID) ([]uuid.UUID, error)
 	OrdersToFollow(ctx context.Context, before time.Time, count int32) ([]uuid.UUID, error)
 	OrdersToSell(ctx context.Context, count int32) ([]uuid.UUID, error)
 	PaymentNamed(ctx context.Context, provider, name, alias string, payment uuid.UUID) (string, error)
-	PaymentTake(ctx context.Context, facts []ledger.PaymentFact, now time.Time) ([]ledger.FactVerdict, error)
+	PaymentTakeAndRead(ctx context.Context, facts []ledger.PaymentFact,
+		now time.Time) ([]ledger.FactVerdict, map[uuid.UUID]ledger.PaidOrder, error)
 	PaymentsWithhold(ctx context.Context, payments []ledger.Payment, until, now time.Time) error
 	RecordRefundPayment(ctx context.Context, p ledger.RefundPayment, now time.Time) (again bool, err error)
 	RefundDecide(ctx context.Context, w *ledger.RefundRequest, now time.Time) (int32, error)

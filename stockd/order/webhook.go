@@ -80,14 +80,23 @@ func (w stepsWorld) Tell(ctx context.Context, p *steps.Payment, source string, s
 	return v.Code, err
 }
 
+// appliedEvent is the outcome of a committed payment event.
+type appliedEvent struct {
+	ledger.FactVerdict
+	paid *ledger.PaidOrder // its order, if that is now paid
+}
+
 // applyEvent commits a payment event and starts the resulting work.
 func (s *Service) applyEvent(ctx context.Context, fact ledger.PaymentFact) (ledger.FactVerdict, error) {
 	v, err := s.facts.Do(ctx, fact)
-	if err != nil {
-		return v, err
+	switch {
+	case err != nil:
+	case v.Code == steps.FactPaid && !v.Again && v.paid != nil:
+		s.inBackground(v.Order, func(ctx context.Context) error { return s.fulfil(ctx, v.paid) })
+	default:
+		s.handleVerdict(ctx, &fact, v.FactVerdict)
 	}
-	s.handleVerdict(ctx, &fact, v)
-	return v, nil
+	return v.FactVerdict, err
 }
 
 // handleVerdict starts the follow-up work for the outcome of a committed payment event, and logs outcomes that need an
@@ -123,10 +132,15 @@ var factNames = [...]string{
 
 // commitEvents commits a batch of payment events in one transaction. If the commit's outcome is unknown it returns an
 // error; the ledger deduplicates the redelivered events.
-func (s *Service) commitEvents(ctx context.Context, facts []ledger.PaymentFact) ([]ledger.FactVerdict, error) {
-	verdicts, err := s.ledger.PaymentTake(ctx, facts, s.config.Now())
-	for _, v := range verdicts {
+func (s *Service) commitEvents(ctx context.Context, facts []ledger.PaymentFact) ([]appliedEvent, error) {
+	verdicts, paid, err := s.ledger.PaymentTakeAndRead(ctx, facts, s.config.Now())
+	applied := make([]appliedEvent, len(verdicts))
+	for i, v := range verdicts {
 		s.metrics.decided.WithLabelValues(factNames[v.Code]).Inc()
+		applied[i].FactVerdict = v
+		if o, ok := paid[v.Order]; ok {
+			applied[i].paid = &o
+		}
 	}
-	return verdicts, err
+	return applied, err
 }

@@ -9,6 +9,7 @@ import (
 
 	"ticketrush/ledger"
 	"ticketrush/stockd/node"
+	"ticketrush/stockd/order"
 	"ticketrush/stockd/stock"
 )
 
@@ -28,9 +29,15 @@ type Node interface {
 
 // Orders lists the methods of order.Service that this package calls.
 type Orders interface {
-	Get(ctx context.Context, id uuid.UUID) (ledger.Order, error)
 	Known(ctx context.Context, orders, tickets []uuid.UUID) ([]ledger.OrderSummary, []ledger.TicketSummary, error)
 	ShowOffer(ctx context.Context, code string) (ledger.TicketOffer, error)
+}
+
+// Checkout lists the methods of order.Service that serve a purchase with few database calls.
+type Checkout interface {
+	Read(ctx context.Context, id uuid.UUID, withTickets bool) (ledger.OrderRecord, error)
+	Await(ctx context.Context, id uuid.UUID)
+	Pay(ctx context.Context, o ledger.Order, req order.PayRequest) (p ledger.Payment, again bool, err error)
 }
 
 // AccessLedger lists the ledger queries about room owners and API keys that this package calls.

@@ -55,6 +55,16 @@ func (ev *Event) OrderLines(seats []stock.HeldSeat) []stock.OrderLine {
 // Order returns the order in the request's path, its event, and the API key, if any. It requires the order's token, or
 // an API key with the scope.
 func (s *Shared) Order(r *http.Request, scope string) (*ledger.Order, *Event, *Key, error) {
+	o, ev, key, err := s.OrderRecord(r, scope, false)
+	if o == nil {
+		return nil, ev, key, err
+	}
+	return &o.Order, ev, key, err
+}
+
+// OrderRecord is like Order, but returns related rows too, optionally including the tickets.
+func (s *Shared) OrderRecord(r *http.Request, scope string,
+	withTickets bool) (*ledger.OrderRecord, *Event, *Key, error) {
 	id, err := PathOrderID(r)
 	if err != nil {
 		return nil, nil, nil, err
@@ -66,7 +76,7 @@ func (s *Shared) Order(r *http.Request, scope string) (*ledger.Order, *Event, *K
 	if err := s.CheckCredential(r.Context(), s.OrderCredential(r, key, id)); err != nil {
 		return nil, nil, nil, err
 	}
-	o, err := s.Orders.Get(r.Context(), id)
+	o, err := s.Checkout.Read(r.Context(), id, withTickets)
 	if err != nil {
 		return nil, nil, nil, err
 	}

@@ -21,9 +21,10 @@ const knownKeysMax = 4096
 
 // Config holds the dependencies of all handlers. The fields of api.Config with the same names document them.
 type Config struct {
-	Node   Node
-	Orders Orders
-	Access AccessLedger // optional
+	Node     Node
+	Orders   Orders
+	Checkout Checkout
+	Access   AccessLedger // optional
 
 	Tokens     *order.Tokens
 	KeepAccess time.Duration

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/google/uuid"
+	"golang.org/x/sync/errgroup"
 
 	"ticketrush/ledger"
 	"ticketrush/stockd/order"
@@ -31,10 +32,11 @@ const (
 // deliveryGrace delays the outbox's delivery of a webhook, so that the immediate attempt can finish first.
 const deliveryGrace = 10 * time.Second
 
-// webhookJob is the outbox payload of a webhook. The node that runs the job sends it to its own webhook URL, because
-// the node that handled the payment may be down.
+// webhookJob is the outbox payload of one webhook, or of the state changes of several payments. The node that runs the
+// job sends them to its own webhook URL, because the node that handled the payment may be down.
 type webhookJob struct {
-	Body json.RawMessage `json:"body"`
+	Body   json.RawMessage   `json:"body"`
+	States map[string]string `json:"states,omitempty"` // by payment reference
 }
 
 // authorizeJob is the outbox payload of a delayed authorisation.
@@ -48,21 +50,23 @@ var errAction = errors.New("the action must be one of " + strings.Join(paypage.A
 // apply performs an action from the payment page, sends any resulting webhook and returns the updated payment. An
 // action that does not fit the payment's state has no effect.
 func (s *Provider) apply(ctx context.Context, ref, action string, now time.Time) (ledger.SandboxPayment, error) {
+	switch action {
+	case paypage.ActionSuccess, paypage.ActionDouble, paypage.ActionLost:
+		return s.transition(ctx, ref, order.PaymentCreated, order.PaymentAuthorized, action, now)
+	case paypage.ActionDecline:
+		return s.transition(ctx, ref, order.PaymentCreated, order.PaymentFailed, action, now)
+	case paypage.ActionAfterAll:
+		return s.transition(ctx, ref, order.PaymentFailed, order.PaymentAuthorized, action, now)
+	}
 	p, err := s.store.SandboxGet(ctx, ref)
 	if err != nil {
 		return p, err
 	}
 	switch action {
-	case paypage.ActionSuccess, paypage.ActionDouble, paypage.ActionLost:
-		err = s.transition(ctx, p, order.PaymentCreated, order.PaymentAuthorized, action, now)
 	case paypage.ActionTwice:
-		if err = s.transition(ctx, p, order.PaymentCreated, order.PaymentAuthorized, action, now); err == nil {
+		if _, err = s.transition(ctx, ref, order.PaymentCreated, order.PaymentAuthorized, action, now); err == nil {
 			err = s.captureDuplicate(ctx, p, now)
 		}
-	case paypage.ActionDecline:
-		err = s.transition(ctx, p, order.PaymentCreated, order.PaymentFailed, action, now)
-	case paypage.ActionAfterAll:
-		err = s.transition(ctx, p, order.PaymentFailed, order.PaymentAuthorized, action, now)
 	case paypage.ActionSlow:
 		err = s.scheduleAuthorization(ctx, ref, now.Add(slowDelay))
 	case paypage.ActionLate:
@@ -84,53 +88,55 @@ func (s *Provider) apply(ctx context.Context, ref, action string, now time.Time)
 	return s.store.SandboxGet(ctx, ref)
 }
 
-// transition changes a payment's state and sends the webhook immediately. The webhook is also stored in the outbox, in
-// case the process exits before sending it. transition does nothing unless the payment is in the state given by the
-// "from" parameter.
-func (s *Provider) transition(
-	ctx context.Context, p ledger.SandboxPayment, from, to, action string, now time.Time,
-) error {
-	body, err := newMessage(p, to, now)
+// transition changes a payment's state, unless it is not in the state given by the "from" parameter, and returns the
+// payment. It sends the webhook zero, one or two times, depending on action. If a delivery fails or the process exits
+// first, the outbox resends it.
+func (s *Provider) transition(ctx context.Context, ref, from, to, action string,
+	now time.Time) (ledger.SandboxPayment, error) {
+	deliveries, resendAt := 1, now.Add(deliveryGrace)
+	switch action {
+	case paypage.ActionLost:
+		deliveries, resendAt = 0, time.Time{}
+	case paypage.ActionDouble:
+		deliveries = 2
+	}
+	p, err := s.store.SandboxTransition(ctx, ref, from, to, resendAt)
+	if errors.Is(err, ledger.ErrNotFound) {
+		return s.store.SandboxGet(ctx, ref)
+	}
+	if err == nil {
+		for range deliveries {
+			if s.sendState(ctx, p, now) != nil {
+				break
+			}
+		}
+	}
+	return p, err
+}
+
+// sendState sends the webhook for a payment's state.
+func (s *Provider) sendState(ctx context.Context, p ledger.SandboxPayment, now time.Time) error {
+	body, err := newMessage(p, p.State, now)
 	if err != nil {
 		return err
 	}
-	note := webhookNote(p.Ref+":"+to, body, now)
-	first, err := s.store.SandboxDecide(ctx, p.Ref, from, to, note)
-	if err != nil || !first {
-		return err
-	}
-	return s.deliverWebhook(ctx, action, note, body, now)
+	return s.Send(ctx, s.webhookURL, body, now)
 }
 
-// webhookNote returns the outbox entry for a webhook, due after deliveryGrace.
-func webhookNote(about string, body []byte, now time.Time) ledger.SandboxNote {
-	return ledger.SandboxNote{Dedup: topicWebhook + ":" + about, Topic: topicWebhook, Payload: webhookJob{Body: body},
-		Due: now.Add(deliveryGrace)}
-}
-
-// deliverWebhook sends a webhook zero, one or two times, depending on action, and then marks its outbox entry done. If
-// a delivery fails, the entry remains and the outbox retries it.
-func (s *Provider) deliverWebhook(
-	ctx context.Context, action string, note ledger.SandboxNote, body []byte, now time.Time,
-) error {
-	times := 1
-	switch action {
-	case paypage.ActionLost:
-		times = 0
-	case paypage.ActionDouble:
-		times = 2
+// resendStates resends the webhooks of those payments that are still in the given state. The shop has normally captured
+// an authorised payment by then, which shows that it got the webhook. It ignores any duplicates.
+func (s *Provider) resendStates(ctx context.Context, states map[string]string, now time.Time) error {
+	var g errgroup.Group
+	for ref, state := range states {
+		g.Go(func() error {
+			p, err := s.store.SandboxGet(ctx, ref)
+			if err != nil || p.State != state {
+				return err
+			}
+			return s.sendState(ctx, p, now)
+		})
 	}
-	for range times {
-		if !s.sendWebhook(ctx, body, now) {
-			return nil
-		}
-	}
-	return s.store.OutboxDoneByKey(ctx, now, note.Dedup)
-}
-
-// sendWebhook sends a webhook and reports whether the shop accepted it.
-func (s *Provider) sendWebhook(ctx context.Context, body []byte, now time.Time) bool {
-	return s.Send(ctx, s.webhookURL, body, now) == nil
+	return g.Wait()
 }
 
 // scheduleAuthorization marks a payment as pending and schedules its authorisation for the given time. A pending
@@ -151,24 +157,19 @@ func (s *Provider) Deferred(ctx context.Context, topic string, payload []byte, n
 		if err := json.Unmarshal(payload, &job); err != nil {
 			return err
 		}
-		return s.authorize(ctx, job.Ref, now)
+		_, err := s.transition(ctx, job.Ref, pending, order.PaymentAuthorized, paypage.ActionSuccess, now)
+		return err
 	case topicWebhook:
 		var job webhookJob
 		if err := json.Unmarshal(payload, &job); err != nil {
 			return err
 		}
+		if job.States != nil {
+			return s.resendStates(ctx, job.States, now)
+		}
 		return s.Send(ctx, s.webhookURL, job.Body, now)
 	}
 	return fmt.Errorf("unknown sandbox outbox topic %q", topic)
-}
-
-// authorize authorises a pending payment.
-func (s *Provider) authorize(ctx context.Context, ref string, now time.Time) error {
-	p, err := s.store.SandboxGet(ctx, ref)
-	if err != nil {
-		return err
-	}
-	return s.transition(ctx, p, pending, order.PaymentAuthorized, paypage.ActionSuccess, now)
 }
 
 // captureDuplicate simulates a double charge: it captures a second payment for the same order, which the shop did not
@@ -180,7 +181,8 @@ func (s *Provider) captureDuplicate(ctx context.Context, p ledger.SandboxPayment
 	if err := s.store.SandboxInsert(ctx, p); err != nil {
 		return err
 	}
-	return s.transition(ctx, p, order.PaymentCreated, order.PaymentCaptured, paypage.ActionSuccess, now)
+	_, err := s.transition(ctx, p.Ref, order.PaymentCreated, order.PaymentCaptured, paypage.ActionSuccess, now)
+	return err
 }
 
 // dispute changes the dispute state of a captured payment and sends the webhook. The disputed amount excludes refunds.
@@ -190,10 +192,14 @@ func (s *Provider) dispute(ctx context.Context, p ledger.SandboxPayment, from, t
 	if err != nil {
 		return err
 	}
-	note := webhookNote(p.Ref+":"+kind, body, now)
+	note := ledger.SandboxNote{Dedup: topicWebhook + ":" + p.Ref + ":" + kind, Topic: topicWebhook,
+		Payload: webhookJob{Body: body}, Due: now.Add(deliveryGrace)}
 	moved, err := s.store.SandboxDispute(ctx, p.Ref, from, to, note)
 	if err != nil || !moved {
 		return err
 	}
-	return s.deliverWebhook(ctx, paypage.ActionDispute, note, body, now)
+	if delivered := s.Send(ctx, s.webhookURL, body, now) == nil; !delivered {
+		return nil // the outbox retries it
+	}
+	return s.store.OutboxDoneByKey(ctx, now, note.Dedup)
 }

@@ -14,8 +14,8 @@ import (
 
 	"github.com/google/uuid"
 
+	"ticketrush/internal/batch"
 	"ticketrush/ledger"
-	"ticketrush/ledger/batch"
 	"ticketrush/stockd/order"
 	"ticketrush/stockd/payment"
 )
@@ -35,6 +35,7 @@ type store interface {
 	SandboxInsert(ctx context.Context, p ledger.SandboxPayment) error
 	SandboxGet(ctx context.Context, ref string) (ledger.SandboxPayment, error)
 	SandboxMove(ctx context.Context, to string, refs, from []string) ([]string, error)
+	SandboxTransition(ctx context.Context, ref, from, to string, resendAt time.Time) (ledger.SandboxPayment, error)
 	SandboxDecide(ctx context.Context, ref, from, to string, note ledger.SandboxNote) (bool, error)
 	SandboxDispute(ctx context.Context, ref, from, to string, note ledger.SandboxNote) (bool, error)
 	SandboxRefund(ctx context.Context, ref string, id uuid.UUID, amount int64, topic string, sent, failed any,
@@ -63,8 +64,10 @@ func New(l *ledger.DB, secret []byte, webhookURL string, previous ...[]byte) (*P
 		}
 	}
 	s := &Provider{secrets: secrets, webhookURL: webhookURL, client: &http.Client{Timeout: 5 * time.Second}}
+	if transport, ok := http.DefaultTransport.(*http.Transport); ok {
+		s.SetTransport(reuseConnections(transport.Clone()))
+	}
 	s.SetLedger(l)
-	s.captured = batch.New(captureBatchMax, s.captureAll)
 	return s, nil
 }
 
@@ -73,6 +76,16 @@ func (s *Provider) SetLedger(l *ledger.DB) {
 	if l != nil { // a nil pointer would make the interface non-nil
 		s.store = l
 	}
+	s.captured = batch.New(captureBatchMax, l.Turns(), s.captureAll)
+}
+
+// webhookConnections is the number of idle connections that are kept for webhooks. With the default of two, most
+// webhooks of a rush would open a new connection.
+const webhookConnections = 256
+
+func reuseConnections(t *http.Transport) *http.Transport {
+	t.MaxIdleConns, t.MaxIdleConnsPerHost = webhookConnections, webhookConnections
+	return t
 }
 
 // SetTransport sets the HTTP transport for webhooks, for example to trust a private CA. Call it before the first

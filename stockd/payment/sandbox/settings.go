@@ -59,7 +59,7 @@ func (s *Settings) Open(n payment.Node, secrets payment.Secrets) (order.Provider
 	}
 	transport, err := transit.HTTP(n.TLSCAFile)
 	if err == nil {
-		p.SetTransport(transport)
+		p.SetTransport(reuseConnections(transport))
 	}
 	return p, err
 }

@@ -25,8 +25,6 @@ type Orders interface {
 	Refunds(ctx context.Context, order uuid.UUID) ([]ledger.Refund, error)
 	Invoices(ctx context.Context, order uuid.UUID) ([]ledger.Invoice, error)
 	AttemptsLeft(o *ledger.Order) int32
-	StartPayment(ctx context.Context, id, key uuid.UUID, provider,
-		returnURL string) (p ledger.Payment, again bool, err error)
 	Webhook(ctx context.Context, provider string, body []byte, header map[string][]string) error
 	Tickets(ctx context.Context, order uuid.UUID) ([]ledger.Ticket, error)
 }

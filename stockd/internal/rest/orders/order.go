@@ -56,6 +56,14 @@ func paymentOf(p *ledger.Payment) paymentDoc {
 // orderDoc returns the buyer's view of an order, including its refunds and any offer of replacement seats. The caller
 // adds the token.
 func (s *Server) orderDoc(ctx context.Context, ev *rest.Event, o *ledger.Order) (OrderDoc, error) {
+	doc, err := s.orderDocWithoutOffer(ctx, ev, o)
+	if err == nil {
+		doc.Offer, err = s.seatOfferOf(ctx, ev, o)
+	}
+	return doc, err
+}
+
+func (s *Server) orderDocWithoutOffer(ctx context.Context, ev *rest.Event, o *ledger.Order) (OrderDoc, error) {
 	now, state := s.Now(), o.State
 	doc := OrderDoc{
 		ID: rest.PrefixOrder + o.ID.String(), Number: rest.OrderNumber(o.ID),
@@ -84,9 +92,6 @@ func (s *Server) orderDoc(ctx context.Context, ev *rest.Event, o *ledger.Order) 
 	}
 	if !until.IsZero() && !paidAtDesk(o) {
 		doc.RefundsUntil = rest.FormatTime(until)
-	}
-	if doc.Offer, err = s.seatOfferOf(ctx, ev, o); err != nil {
-		return doc, err
 	}
 	if state == order.PendingPayment || state == order.Paying {
 		left := s.Orders.AttemptsLeft(o)
@@ -168,6 +173,7 @@ func (s *Server) OpenOrder(w http.ResponseWriter, r *http.Request) error {
 	open := order.OpenRequest{
 		ID:      stock.NewCoordinatedID(stock.CoordinatorOf(view.ID), req.Scope, req.Key, "order"),
 		Request: req, Hold: view, Lines: ev.OrderLines(view.Seats), Currency: ev.Currency, ClientIP: s.ClientIP(r),
+		Brief: true,
 	}
 	if body.Buyer != nil {
 		open.Name, open.Email = rest.ValueOr(body.Buyer.Name, "").String(), rest.StringValue(body.Buyer.Email)
@@ -209,26 +215,48 @@ func (s *Server) OpenOrder(w http.ResponseWriter, r *http.Request) error {
 
 // GetOrder handles GET /v1/orders/{id}.
 func (s *Server) GetOrder(w http.ResponseWriter, r *http.Request) error {
-	o, ev, key, err := s.Order(r, rest.ScopeSupport)
+	o, doc, err := s.readOrder(w, r)
 	if err != nil {
 		return err
 	}
-	doc, err := s.orderDoc(r.Context(), ev, o)
+	wait, err := rest.LongPoll(r, o)
 	if err != nil {
 		return err
+	}
+	if wait == 0 {
+		return rest.WriteJSON(w, http.StatusOK, doc)
+	}
+	return s.WriteWhenSettled(w, r, o, wait, doc, func() (any, error) {
+		_, doc, err := s.readOrder(w, r)
+		return doc, err
+	})
+}
+
+// readOrder authorizes the request, renews its cookie, and returns the order in its path with the response document.
+func (s *Server) readOrder(w http.ResponseWriter, r *http.Request) (_ *ledger.Order, doc OrderDoc, err error) {
+	record, ev, key, err := s.OrderRecord(r, rest.ScopeSupport, false)
+	if err != nil {
+		return nil, doc, err
+	}
+	o, describe := &record.Order, s.orderDocWithoutOffer
+	if record.Late {
+		describe = s.orderDoc
+	}
+	if doc, err = describe(r.Context(), ev, o); err != nil {
+		return nil, doc, err
 	}
 	if doc.Mail, err = s.mailOf(r.Context(), o, key); err != nil {
-		return err
+		return nil, doc, err
 	}
 	var until time.Time
 	if doc.Token, until, err = s.orderToken(r, key, ev, o.ID); err != nil {
-		return err
+		return nil, doc, err
 	}
 	// Renew the cookie, because the event may have been postponed since it was set.
 	if key == nil && len(r.CookiesNamed(rest.CookieName(doc.ID))) > 0 {
 		s.SetTokenCookie(w, r, doc.ID, doc.Token, until)
 	}
-	return rest.WriteJSON(w, http.StatusOK, doc)
+	return o, doc, nil
 }
 
 type cancelBody struct {

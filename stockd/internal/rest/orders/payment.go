@@ -73,7 +73,8 @@ func (s *Server) StartPayment(w http.ResponseWriter, r *http.Request) error {
 	if s.Now().Sub(start) > order.AskedMax {
 		return order.ErrBusy
 	}
-	pay, replay, err := s.Orders.StartPayment(r.Context(), o.ID, req.Key, *body.Provider, rest.StringValue(body.ReturnURL))
+	pay, replay, err := s.Checkout.Pay(r.Context(), *o, order.PayRequest{Provider: *body.Provider, Key: req.Key,
+		ReturnURL: rest.StringValue(body.ReturnURL)})
 	if err != nil {
 		return err
 	}

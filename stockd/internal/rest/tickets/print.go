@@ -85,7 +85,7 @@ func (s *Server) GetTicketsPDF(w http.ResponseWriter, r *http.Request) error {
 }
 
 func (s *Server) printOrder(w http.ResponseWriter, r *http.Request, form string) error {
-	o, ev, key, err := s.Order(r, rest.ScopeBoxOffice)
+	o, ev, key, err := s.OrderRecord(r, rest.ScopeBoxOffice, true)
 	if err != nil {
 		return err
 	}
@@ -93,17 +93,9 @@ func (s *Server) printOrder(w http.ResponseWriter, r *http.Request, form string)
 	if err != nil {
 		return err
 	}
-	tickets, err := s.ticketsOf(r, o.ID)
-	if err != nil {
-		return err
-	}
-	rules, err := s.Orders.TicketRules(r.Context(), ev.Number)
-	if err != nil {
-		return err
-	}
-	tickets = slices.DeleteFunc(tickets, func(t ledger.Ticket) bool { return rest.IsVoid(&t) })
+	tickets := slices.DeleteFunc(s.visibleTickets(r, o.Tickets), func(t ledger.Ticket) bool { return rest.IsVoid(&t) })
 	s.AuditRead(r, s.OrderCredential(r, key, o.ID), "ticket.print", rest.PrefixOrder+o.ID.String(), form)
-	return s.printTickets(w, form, "/v1/orders/"+rest.PrefixOrder+o.ID.String()+"/tickets", p, ev, rules, tickets)
+	return s.printTickets(w, form, "/v1/orders/"+rest.PrefixOrder+o.ID.String()+"/tickets", p, ev, o.Rules, tickets)
 }
 
 func (s *Server) printTickets(w http.ResponseWriter, form, at string, p rest.PrintOptions, ev *rest.Event,

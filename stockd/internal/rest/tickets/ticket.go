@@ -108,39 +108,23 @@ func (s *Server) addSecrets(ctx context.Context, by rest.Credential, ev *rest.Ev
 
 // ListTickets handles GET /v1/orders/{id}/tickets.
 func (s *Server) ListTickets(w http.ResponseWriter, r *http.Request) error {
-	o, ev, key, err := s.Order(r, rest.ScopeBoxOffice)
+	o, doc, err := s.readTickets(r)
 	if err != nil {
 		return err
 	}
-	tickets, err := s.ticketsOf(r, o.ID)
+	wait, err := rest.LongPoll(r, o)
 	if err != nil {
 		return err
 	}
-	rules, err := s.Orders.TicketRules(r.Context(), ev.Number)
-	if err != nil {
-		return err
-	}
-	changes, err := s.Orders.TicketChanges(r.Context(), o.ID)
-	if err != nil {
-		return err
-	}
-	at := "/v1/orders/" + rest.PrefixOrder + o.ID.String() + "/tickets"
-	doc := TicketsDoc{State: o.State.String(), Rules: rulesOf(ev, rules), Page: at + ".html",
-		PDF: at + ".pdf", Tickets: []TicketDoc{}}
-	by := s.OrderCredential(r, key, o.ID)
-	for i := range tickets {
-		one := s.ticketDoc(ev, rules, &tickets[i], changes[tickets[i].Seat])
-		if _, err := s.addSecrets(r.Context(), by, ev, &tickets[i], &one); err != nil {
-			return err
-		}
-		doc.Tickets = append(doc.Tickets, one)
-	}
-	if len(tickets) > 0 {
-		s.AuditRead(r, by, "ticket.read", rest.PrefixOrder+o.ID.String(), "")
+	if wait > 0 {
+		return s.WriteWhenSettled(w, r, o, wait, doc, func() (any, error) {
+			_, doc, err := s.readTickets(r)
+			return doc, err
+		})
 	}
 	switch o.State {
 	case order.PendingPayment, order.Paying, order.Paid, order.Stuck: // tickets may still be issued
-		if len(tickets) == 0 {
+		if len(doc.Tickets) == 0 {
 			w.Header().Set("Retry-After", "1")
 			return rest.WriteJSON(w, http.StatusAccepted, doc)
 		}
@@ -148,10 +132,32 @@ func (s *Server) ListTickets(w http.ResponseWriter, r *http.Request) error {
 	return rest.WriteJSON(w, http.StatusOK, doc)
 }
 
-// ticketsOf returns the tickets that an order's holder sees, one per seat. It omits replaced tickets, and transferred
-// tickets unless the request has their token.
-func (s *Server) ticketsOf(r *http.Request, id uuid.UUID) ([]ledger.Ticket, error) {
-	tickets, err := s.Orders.Tickets(r.Context(), id)
+// readTickets authorizes the request, and returns the order in its path with the document of its tickets.
+func (s *Server) readTickets(r *http.Request) (_ *ledger.Order, doc TicketsDoc, err error) {
+	o, ev, key, err := s.OrderRecord(r, rest.ScopeBoxOffice, true)
+	if err != nil {
+		return nil, doc, err
+	}
+	at := "/v1/orders/" + rest.PrefixOrder + o.ID.String() + "/tickets"
+	doc = TicketsDoc{State: o.State.String(), Rules: rulesOf(ev, o.Rules), Page: at + ".html",
+		PDF: at + ".pdf", Tickets: []TicketDoc{}}
+	by, tickets := s.OrderCredential(r, key, o.ID), s.visibleTickets(r, o.Tickets)
+	for i := range tickets {
+		one := s.ticketDoc(ev, o.Rules, &tickets[i], o.Changes[tickets[i].Seat])
+		if _, err := s.addSecrets(r.Context(), by, ev, &tickets[i], &one); err != nil {
+			return nil, doc, err
+		}
+		doc.Tickets = append(doc.Tickets, one)
+	}
+	if len(tickets) > 0 {
+		s.AuditRead(r, by, "ticket.read", rest.PrefixOrder+o.ID.String(), "")
+	}
+	return &o.Order, doc, nil
+}
+
+// visibleTickets reduces an order's tickets to those that its holder sees, one per seat. It omits replaced tickets, and
+// transferred tickets unless the request has their token.
+func (s *Server) visibleTickets(r *http.Request, tickets []ledger.Ticket) []ledger.Ticket {
 	tickets = slices.DeleteFunc(tickets, func(t ledger.Ticket) bool {
 		return t.VoidReason == "reissued" || t.Transferred && !s.HasTicketToken(r, t.ID)
 	})
@@ -159,7 +165,7 @@ func (s *Server) ticketsOf(r *http.Request, id uuid.UUID) ([]ledger.Ticket, erro
 	slices.Reverse(tickets)
 	tickets = slices.CompactFunc(tickets, func(a, b ledger.Ticket) bool { return a.Seat == b.Seat })
 	slices.Reverse(tickets)
-	return tickets, err
+	return tickets
 }
 
 // ParseID parses a ticket ID from a request path.

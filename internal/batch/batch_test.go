@@ -9,20 +9,20 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"ticketrush/ledger"
-	"ticketrush/ledger/batch"
+	"ticketrush/internal/pgconn"
+	"ticketrush/internal/batch"
 )
 
-// Rest waits for a running call even after its caller has given up.
-func TestRestWaitsForAbandonedCall(t *testing.T) {
+// Wait waits for a running call even after its caller has given up.
+func TestWaitWaitsForAbandonedCall(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		release := make(chan struct{})
-		b := batch.New(4, func(_ context.Context, batch []int) ([]int, error) {
+		b := batch.New(4, nil, func(_ context.Context, batch []int) ([]int, error) {
 			<-release
 			return batch, nil
 		})
-		b.Rest() // returns at once when idle
+		b.Wait() // returns at once when idle
 		ctx, leave := context.WithCancel(t.Context())
 		leave()
 		if _, err := b.Do(ctx, 1); err == nil {
@@ -30,13 +30,13 @@ func TestRestWaitsForAbandonedCall(t *testing.T) {
 		}
 		rested := make(chan struct{})
 		go func() {
-			b.Rest()
+			b.Wait()
 			close(rested)
 		}()
 		synctest.Wait()
 		select {
 		case <-rested:
-			t.Error("Rest returned while a call was in flight")
+			t.Error("Wait returned while a call was in flight")
 		default:
 		}
 		close(release)
@@ -55,13 +55,13 @@ func TestFailedBatchIsRetriedPerRequest(t *testing.T) {
 		failed  int
 	}{
 		"refused": {bad, 6, 1},
-		"away":    {fmt.Errorf("%w: gone", ledger.ErrUnavailable), 1, 5},
+		"away":    {fmt.Errorf("%w: gone", pgconn.ErrUnavailable), 1, 5},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			var mu sync.Mutex
 			calls, begun, open := 0, make(chan struct{}), make(chan struct{})
-			batcher := batch.New(5, func(_ context.Context, numbers []int) ([]int, error) {
+			batcher := batch.New(5, nil, func(_ context.Context, numbers []int) ([]int, error) {
 				if slices.Equal(numbers, []int{-1}) { // blocks the batcher, so that the other requests form one batch
 					close(begun)
 					<-open
