@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"net/http"
+	"slices"
 	"time"
 )
 
@@ -180,12 +181,17 @@ func (c *Client) Tickets(ctx context.Context, id, token string) (list []Ticket, 
 	return j.Tickets, status == http.StatusOK, err
 }
 
-// AwaitTickets waits until the tickets of a paid order are issued.
+// AwaitTickets waits, with long polls, until the tickets of a paid order are issued.
 func (c *Client) AwaitTickets(ctx context.Context, o Order) ([]Ticket, error) {
+	path := fmt.Sprintf("/v1/orders/%s/tickets?wait_s=%d", o.ID, min(c.options.Timeout/2, 10*time.Second)/time.Second)
 	for {
-		list, ready, err := c.Tickets(ctx, o.ID, o.Token)
-		if err != nil || ready {
-			return list, err
+		list, err := get[struct {
+			State   string   `json:"state"`
+			Tickets []Ticket `json:"tickets"`
+		}](ctx, c, path, orderToken(o.Token))
+		if err != nil || len(list.Tickets) > 0 ||
+			!slices.Contains([]string{"pending_payment", "paying", "paid", "stuck"}, list.State) {
+			return list.Tickets, err
 		}
 		if err := Sleep(ctx, Jitter(200*time.Millisecond)); err != nil {
 			return nil, err

@@ -940,6 +940,7 @@ paths:
       tags: [orders]
       summary: Get an order.
       security: [{orderToken: []}, {apiKey: [support]}]
+      parameters: [{$ref: '#/components/parameters/OrderWait'}]
       responses:
         '200':
           description: The order. If the request used its cookie, the cookie is renewed.
@@ -948,6 +949,7 @@ paths:
         '403': {$ref: '#/components/responses/Forbidden'}
         '404': {$ref: '#/components/responses/NotFound'}
         '410': {$ref: '#/components/responses/Gone'}
+        '422': {$ref: '#/components/responses/Unprocessable'}
         default: {$ref: '#/components/responses/Refused'}
 
   /v1/order-searches:
@@ -1180,9 +1182,10 @@ paths:
       tags: [tickets]
       summary: List an order's tickets.
       security: [{orderToken: []}, {apiKey: [box_office]}]
+      parameters: [{$ref: '#/components/parameters/OrderWait'}]
       responses:
         '200':
-          description: Issued.
+          description: Issued, or ended without tickets. After a long poll, the order may be in any state.
           content: {application/json: {schema: {$ref: '#/components/schemas/Tickets'}}}
         '202':
           description: Not issued yet; retry after Retry-After.
@@ -1191,6 +1194,7 @@ paths:
         '403': {$ref: '#/components/responses/Forbidden'}
         '404': {$ref: '#/components/responses/NotFound'}
         '409': {$ref: '#/components/responses/Conflict'}
+        '422': {$ref: '#/components/responses/Unprocessable'}
         default: {$ref: '#/components/responses/Refused'}
 
   /v1/orders/{id}/tickets.html:
@@ -2146,6 +2150,14 @@ components:
   parameters:
     SheetFormat: {name: format, in: query, description: 'csv and xlsx are files for spreadsheets, with amounts in major units.', schema: {type: string, enum: [json, csv, xlsx], default: json}}
     SheetLocale: {name: locale, in: query, description: 'Of csv: the setting of the spreadsheet that opens it, as de-DE.', schema: {type: string}}
+    OrderWait:
+      name: wait_s
+      in: query
+      description: |
+        Makes the request a long poll. While the order is paying, paid or stuck, the response waits up to this many seconds for another state, or for an
+        offer of other seats. The status 200 and the headers are sent before the wait, so read the state from the body. A busy or stopping node may respond
+        earlier; pause before you repeat the request.
+      schema: {type: integer, minimum: 0, maximum: 20}
     KeylessDryRun:
       name: dry_run
       in: query

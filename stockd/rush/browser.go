@@ -68,6 +68,7 @@ type request struct {
 	body         []byte
 	revalidate   bool // revalidate a cached response even if it is fresh
 	discard      bool // the response body is read, but neither decompressed nor kept
+	longPoll     bool // uses the connections of streams
 }
 
 type response struct {
@@ -128,7 +129,11 @@ func maxAge(cacheControl string) time.Duration {
 // exchange sends a request and reads the whole response.
 func (b *browser) exchange(ctx context.Context, r request) (res response, err error) {
 	defer func() { b.recordResponse(ctx, res.status, err) }()
-	raw, err := b.send(ctx, b.network.requests, r)
+	over := b.network.requests
+	if r.longPoll {
+		over = b.network.streams
+	}
+	raw, err := b.send(ctx, over, r)
 	if err != nil {
 		return res, err
 	}

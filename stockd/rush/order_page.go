@@ -15,6 +15,7 @@ const awaitMax = 60 * time.Second
 // orderView holds the fields of an order that the order page uses.
 type orderView struct {
 	State        string
+	Version      int
 	Event        string
 	HoldUntilInS int64 `json:"hold_until_in_s"`
 	Mail         struct{ State string }
@@ -60,29 +61,53 @@ func (p *orderPage) publish(u orderUpdate) {
 }
 
 func (p *orderPage) follow(ctx context.Context) error {
-	for round := 0; ; round++ {
-		var o orderView
-		if err := p.tab.call(ctx, http.MethodGet, "/v1/orders/"+p.id, nil, &o); err != nil {
-			return err
+	var o *orderView
+	for round := 0; ctx.Err() == nil; round++ {
+		if o == nil {
+			o = new(orderView)
+			if err := p.tab.call(ctx, http.MethodGet, "/v1/orders/"+p.id, nil, o); err != nil {
+				return err
+			}
 		}
 		if round == 0 {
 			_ = p.tab.download(ctx, shop.EventPath(o.Event)) // the page works without it
 		}
-		if err := p.show(ctx, &o); err != nil {
+		if err := p.show(ctx, o); err != nil {
 			return err
 		}
 		p.publish(orderUpdate{state: o.State})
-		var due <-chan time.Time
-		if wait := p.nextPoll(&o, round); wait > 0 {
-			due = time.After(wait)
-		}
-		select {
-		case <-due:
-		case <-p.wake:
-		case <-ctx.Done():
-			return ctx.Err()
-		}
+		o = p.awaitChange(ctx, o, p.nextPoll(o, round))
 	}
+	return ctx.Err()
+}
+
+// awaitChange waits for the page's next update, or for ever if pause is 0. While the order is being paid, it first
+// sends a long poll, and returns the order if that has changed.
+func (p *orderPage) awaitChange(ctx context.Context, o *orderView, pause time.Duration) *orderView {
+	ctx, stop := context.WithCancel(ctx)
+	defer stop()
+	next := make(chan *orderView, 1)
+	go func() {
+		if slices.Contains([]string{"paying", "paid", "stuck"}, o.State) {
+			r, changed := jsonRequest(http.MethodGet, "/v1/orders/"+p.id+"?wait_s=10", nil), new(orderView)
+			r.longPoll = true
+			if res, err := p.tab.fetchWithRetries(ctx, r); err == nil && res.decode(changed) == nil &&
+				changed.Version > o.Version {
+				next <- changed
+				return
+			}
+		}
+		if pause > 0 && shop.Sleep(ctx, pause) == nil {
+			next <- nil
+		}
+	}()
+	select {
+	case changed := <-next:
+		return changed
+	case <-p.wake:
+	case <-ctx.Done():
+	}
+	return nil
 }
 
 // nextPoll returns the delay until the page polls the order again, or 0 to stop polling.

@@ -182,6 +182,7 @@ func (rec *recorder) add(r *http.Request) {
 	if strings.Contains(r.Header.Get("Accept-Encoding"), "gzip") {
 		line += " +gzip"
 	}
+	line = strings.Replace(line, "?wait_s=10", "", 1) // whether a long poll is needed depends on the machine's speed
 	line = resourceID.ReplaceAllString(line, "${1}${2}…")
 	rec.mu.Lock()
 	defer rec.mu.Unlock()

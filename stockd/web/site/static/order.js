@@ -30,6 +30,7 @@ export const states = {
 
 const mailStates = {queued: 'mail.queued', sent: 'mail.sent', failed: 'mail.failed'};
 const hasTickets = ['issued', 'refunding', 'refunded', 'disputed'];
+const settling = ['paying', 'paid', 'stuck'];
 const toShop = [t('order.other_seats'), '/buy/'];
 
 export const offerPatience = 5000; // milliseconds between checks for an accepted offer
@@ -81,10 +82,32 @@ export class OrderPage {
     const first = await orderOf(this.#id);
     this.#event = await Promise.race([eventOf(first.event), sleep(3000).then(() => ({}))]); // tickets do not wait long
     let wait = await this.#show(first, 0);
-    for (let round = 1; ; round += 1) {
-      await nap(wait);
-      wait = await readAgain(async () => this.#show(await orderOf(this.#id), round));
+    for (let round = 1, order = first; ; round += 1) {
+      let changed = await this.#awaitChange(order, wait);
+      wait = await readAgain(async () => {
+        order = changed ?? await orderOf(this.#id);
+        changed = null;
+        return this.#show(order, round);
+      });
     }
+  }
+
+  /**
+   * Waits for the next update. While the order is being paid, it sends a long poll and returns the changed order. If
+   * the poll fails or brings no change, the pause follows it.
+   */
+  async #awaitChange(order, pause) {
+    if (!settling.includes(order.state) || order.offer) return nap(pause);
+    const stop = new AbortController();
+    let changed = null;
+    get(`${this.#path}?wait_s=10`, {signal: stop.signal}).catch(() => ({body: {}})).then(async ({body}) => {
+      if (body.version > order.version || body.offer) changed = body;
+      else await sleep(pause);
+      if (!stop.signal.aborted) wake();
+    });
+    await nap(Infinity);
+    stop.abort();
+    return changed;
   }
 
   /** Shows the current order; returns the milliseconds until the next update. */
