@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"ticketrush/stockd/internal/rest"
+	resttickets "ticketrush/stockd/internal/rest/tickets"
 )
 
 // polled has the fields that the responses about an order and about its tickets share.
@@ -61,6 +62,12 @@ func TestLongPoll(t *testing.T) {
 				t.Errorf("node %d: order %+v, tickets %+v", node, o, list)
 			}
 		}
+		listed := c.do(0, "GET", path+"/tickets?include=svg", "", orderToken(order)).want(t, 200, "")
+		ticket := decoded[resttickets.TicketsDoc](t, listed).Tickets[0]
+		if image := c.do(0, "GET", ticket.SVG, "", orderToken(order)).want(t, 200, ""); ticket.SVGText != string(image.text) {
+			t.Errorf("the list has the barcode %.80q, and its URL %.80q", ticket.SVGText, image.text)
+		}
+		c.do(0, "GET", path+"/tickets?include=png", "", orderToken(order)).want(t, 422, "invalid")
 	})
 	t.Run("ends with a declined payment", func(t *testing.T) {
 		order, path, press := paying(t, "R-1-1")

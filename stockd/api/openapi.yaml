@@ -1182,7 +1182,9 @@ paths:
       tags: [tickets]
       summary: List an order's tickets.
       security: [{orderToken: []}, {apiKey: [box_office]}]
-      parameters: [{$ref: '#/components/parameters/OrderWait'}]
+      parameters:
+        - {$ref: '#/components/parameters/OrderWait'}
+        - {name: include, in: query, description: 'svg adds the QR codes of the first 20 tickets as svg_text, which saves a request for each.', schema: {type: string, enum: [svg]}}
       responses:
         '200':
           description: Issued, or ended without tickets. After a long poll, the order may be in any state.
@@ -3384,6 +3386,7 @@ components:
         name_changes_left: {type: integer, minimum: 0, description: The first name is not one of them.}
         transfers_left: {type: integer, minimum: 0}
         svg: {type: string}
+        svg_text: {type: string, description: 'The image at the URL in svg, if the list of tickets was requested with include=svg.'}
         png: {type: string}
         pdf: {type: string}
         page: {type: string, description: The ticket to print.}

@@ -153,16 +153,21 @@ func (f *fan) releaseSlot(ctx context.Context) {
 	}
 }
 
-// loadTickets fetches the order's tickets and, on the first call, their barcode images.
+// loadTickets fetches the order's tickets and, on the first call, their barcodes. Older nodes serve those as images.
 func (p *orderPage) loadTickets(ctx context.Context) error {
 	var list struct {
 		Tickets []struct {
 			shop.Ticket
-			SVG string `json:"svg"`
+			SVG     string `json:"svg"`
+			SVGText string `json:"svg_text"`
 		}
 	}
+	path := "/v1/orders/" + p.id + "/tickets"
+	if !p.hasTickets {
+		path += "?include=svg"
+	}
 	for {
-		if err := p.tab.call(ctx, http.MethodGet, "/v1/orders/"+p.id+"/tickets", nil, &list); err != nil {
+		if err := p.tab.call(ctx, http.MethodGet, path, nil, &list); err != nil {
 			return err
 		}
 		if len(list.Tickets) > 0 {
@@ -180,7 +185,7 @@ func (p *orderPage) loadTickets(ctx context.Context) error {
 	var images []func() error
 	for _, t := range list.Tickets {
 		tickets = append(tickets, t.Ticket)
-		if t.SVG != "" {
+		if t.SVG != "" && t.SVGText == "" {
 			images = append(images, func() error { return p.tab.loadFile(ctx, t.SVG) })
 		}
 	}

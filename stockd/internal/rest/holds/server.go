@@ -8,6 +8,7 @@ import (
 	"math/rand/v2"
 	"net"
 
+	lru "github.com/hashicorp/golang-lru/v2"
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/promauto"
 
@@ -31,10 +32,11 @@ type Server struct {
 	// Streams is the semaphore for open availability streams.
 	Streams chan struct{}
 
-	openStreams prometheus.Gauge
-	placer      *placement.Placer
-	proxy       *proxy
-	snaps       snapshotCache
+	openStreams   prometheus.Gauge
+	placer        *placement.Placer
+	proxy         *proxy
+	snaps         snapshotCache
+	encodedDeltas *lru.Cache[deltaKey, []byte]
 }
 
 // New returns a Server and registers its metrics.
@@ -47,6 +49,7 @@ func New(shared *rest.Shared, cfg Config) *Server {
 			Help: "Number of open availability streams."}),
 		proxy: newProxy(cfg.Dial),
 	}
+	s.encodedDeltas, _ = lru.New[deltaKey, []byte](encodedDeltasMax) // fails only for a size below 1
 	s.placer = placement.New(placementBackend{s}, shared.Now, rand.IntN)
 	return s
 }

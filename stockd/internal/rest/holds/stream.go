@@ -2,6 +2,7 @@ package holds
 
 import (
 	"encoding/json"
+	"fmt"
 	"net/http"
 	"slices"
 	"time"
@@ -20,6 +21,23 @@ const StreamWriteMax = 10 * time.Second
 
 // statePollInterval is how often a stream checks the in-memory catalog for a paused, opened or closed sale.
 const statePollInterval = time.Second
+
+// After a write, a stream collects changes for streamPause times the number of open streams, at most streamPauseMax.
+// Each write wakes the edge and the browser, so a crowd on the seat map would otherwise cost more than its purchases.
+const (
+	streamPause    = 5 * time.Millisecond
+	streamPauseMax = time.Second
+)
+
+// encodedDeltasMax is the size of the cache of encoded changes, which all streams read at about the same time.
+const encodedDeltasMax = 256
+
+// deltaKey identifies an availability change as a group of clients sees it.
+type deltaKey struct {
+	event       *rest.Event // a version of the event
+	allocations uint64
+	id          string
+}
 
 type seatChanges struct {
 	Segment stock.SegmentNo `json:"segment"`
@@ -75,13 +93,16 @@ func (s *Server) stream(w http.ResponseWriter, r *http.Request, ev *rest.Event, 
 	watch := time.NewTicker(statePollInterval)
 	defer watch.Stop()
 	state := ev.SaleState(s.Now())
+	var pause <-chan time.Time // set while events are being collected
 	for {
 		var err error
 		select {
 		case <-r.Context().Done():
 			return nil
+		case <-pause:
+			pause = nil
 		case <-beat.C:
-			err = out.write(": alive\n\n")
+			out.pending = append(out.pending, ": alive\n\n"...)
 		case <-watch.C:
 			now, ok := s.EventByName(r.PathValue("ev"))
 			if !ok {
@@ -102,6 +123,10 @@ func (s *Server) stream(w http.ResponseWriter, r *http.Request, ev *rest.Event, 
 			}
 			err = s.writeDelta(r, &out, ev, delta)
 		}
+		if err == nil && pause == nil && len(out.pending) > 0 {
+			err = out.flush()
+			pause = time.After(min(time.Duration(len(s.Streams))*streamPause, streamPauseMax))
+		}
 		if err != nil {
 			return nil
 		}
@@ -118,8 +143,23 @@ func (s *Server) writeDelta(r *http.Request, out *streamWriter, ev *rest.Event, 
 	if d.Reset {
 		return s.writeSnapshot(r, out, ev, d.ID)
 	}
+	key := deltaKey{ev, out.allocations, d.ID}
+	text, ok := s.encodedDeltas.Get(key)
+	if !ok {
+		var err error
+		if text, err = s.encodeDelta(ev, out.allocations, d); err != nil {
+			return err
+		}
+		s.encodedDeltas.Add(key, text)
+	}
+	out.pending = append(out.pending, text...)
+	return nil
+}
+
+// encodeDelta returns the server-sent event for a change, as a client with access to the given allocations sees it.
+func (s *Server) encodeDelta(ev *rest.Event, allocations uint64, d node.Delta) ([]byte, error) {
 	doc, kind := deltaDoc{}, "counts"
-	all, _, _ := s.Node.CountsIn(ev.Number, out.allocations)
+	all, _, _ := s.Node.CountsIn(ev.Number, allocations)
 	changed := d.Counts // across all allocations
 	if len(ev.Allocations) > 0 {
 		changed = make(map[stock.SegmentNo]stock.Counts, len(d.Counts))
@@ -135,7 +175,7 @@ func (s *Server) writeDelta(r *http.Request, out *streamWriter, ev *rest.Event, 
 	slices.SortFunc(doc.Segments, func(a, b segmentCounts) int { return int(a.Segment - b.Segment) })
 	for _, change := range d.Seats {
 		kind = "seats"
-		if !change.Allocation.In(out.allocations) {
+		if !change.Allocation.In(allocations) {
 			change.State = stock.Sold
 		}
 		no := change.Seat.Segment()
@@ -146,7 +186,7 @@ func (s *Server) writeDelta(r *http.Request, out *streamWriter, ev *rest.Event, 
 		}
 		doc.Changes[at].Seats = append(doc.Changes[at].Seats, [2]int32{change.Seat.Index(), int32(change.State)})
 	}
-	return out.event(kind, d.ID, doc)
+	return encodeEvent(kind, d.ID, doc)
 }
 
 // writeSnapshot sends an event's full availability as a server-sent event. Call it after subscribing to changes, so
@@ -159,28 +199,37 @@ func (s *Server) writeSnapshot(r *http.Request, out *streamWriter, ev *rest.Even
 	return out.event("snapshot", id, snap.doc)
 }
 
-// streamWriter writes server-sent events. Package api sets the write deadlines.
+// streamWriter collects server-sent events, and sends them together. Package api sets the write deadlines.
 type streamWriter struct {
 	w           http.ResponseWriter
 	control     *http.ResponseController
 	allocations uint64 // mask of the allocations that the client may see
+	pending     []byte
 }
 
 func (o *streamWriter) event(kind, id string, doc any) error {
-	data, err := json.Marshal(doc)
-	if err != nil {
-		return err
-	}
-	text := "event: " + kind + "\n"
-	if id != "" {
-		text = "id: " + id + "\n" + text
-	}
-	return o.write(text + "data: " + string(data) + "\n\n")
+	text, err := encodeEvent(kind, id, doc)
+	o.pending = append(o.pending, text...)
+	return err
 }
 
-func (o *streamWriter) write(text string) error {
-	if _, err := o.w.Write([]byte(text)); err != nil {
+// flush sends the pending events. It drops the buffer, so that an idle stream does not keep the size of its snapshot.
+func (o *streamWriter) flush() error {
+	_, err := o.w.Write(o.pending)
+	if o.pending = nil; err != nil {
 		return err
 	}
 	return o.control.Flush()
+}
+
+func encodeEvent(kind, id string, doc any) ([]byte, error) {
+	data, err := json.Marshal(doc)
+	if err != nil {
+		return nil, err
+	}
+	var text []byte
+	if id != "" {
+		text = fmt.Appendf(text, "id: %s\n", id)
+	}
+	return fmt.Appendf(text, "event: %s\ndata: %s\n\n", kind, data), nil
 }

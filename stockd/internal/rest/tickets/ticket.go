@@ -13,6 +13,7 @@ import (
 	"ticketrush/stockd/internal/rest"
 	"ticketrush/stockd/internal/rest/problem"
 	"ticketrush/stockd/order"
+	"ticketrush/stockd/ticket/paper"
 )
 
 // TicketDoc is the JSON form of a ticket.
@@ -38,6 +39,7 @@ type TicketDoc struct {
 	PNG             string `json:"png"`
 	PDF             string `json:"pdf"`
 	Page            string `json:"page"`
+	SVGText         string `json:"svg_text,omitempty"` // the image at the URL in SVG
 }
 
 // TicketsDoc is the response with an order's tickets.
@@ -132,11 +134,19 @@ func (s *Server) ListTickets(w http.ResponseWriter, r *http.Request) error {
 	return rest.WriteJSON(w, http.StatusOK, doc)
 }
 
+// inlineSVGMax limits the barcodes in one list of tickets. Each has about 10 kB.
+const inlineSVGMax = 20
+
 // readTickets authorizes the request, and returns the order in its path with the document of its tickets.
 func (s *Server) readTickets(r *http.Request) (_ *ledger.Order, doc TicketsDoc, err error) {
 	o, ev, key, err := s.OrderRecord(r, rest.ScopeBoxOffice, true)
 	if err != nil {
 		return nil, doc, err
+	}
+	include := r.URL.Query()["include"]
+	withSVG := slices.Equal(include, []string{"svg"})
+	if include != nil && !withSVG {
+		return nil, doc, problem.InvalidField("include", "Must be svg.")
 	}
 	at := "/v1/orders/" + rest.PrefixOrder + o.ID.String() + "/tickets"
 	doc = TicketsDoc{State: o.State.String(), Rules: rulesOf(ev, o.Rules), Page: at + ".html",
@@ -146,6 +156,10 @@ func (s *Server) readTickets(r *http.Request) (_ *ledger.Order, doc TicketsDoc, 
 		one := s.ticketDoc(ev, o.Rules, &tickets[i], o.Changes[tickets[i].Seat])
 		if _, err := s.addSecrets(r.Context(), by, ev, &tickets[i], &one); err != nil {
 			return nil, doc, err
+		}
+		if withSVG && i < inlineSVGMax && one.Code != "" {
+			svg, _ := paper.SVG(paper.QR, one.Code) // the URL reports why a code cannot be drawn
+			one.SVGText = string(svg)
 		}
 		doc.Tickets = append(doc.Tickets, one)
 	}

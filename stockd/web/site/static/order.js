@@ -71,6 +71,7 @@ export class OrderPage {
   #acted = null; // the ticket of the last pressed button, and its seat
   #seat = '';
   #mailChecks = 0;
+  #hasCodes = false;
 
   constructor(id) {
     this.#id = id;
@@ -157,12 +158,14 @@ export class OrderPage {
 
   /** Loads the tickets until they are there, shows them, and returns them. */
   async #tickets(order) {
-    let {body} = await get(`${this.#path}/tickets`);
+    const path = `${this.#path}/tickets${this.#hasCodes ? '' : '?include=svg'}`;
+    let {body} = await get(path);
     for (let tries = 0; order.state === 'issued' && !body.tickets?.length; tries += 1) {
       if (tries > 60) throw new Problem(500);
       await sleep(1000);
-      ({body} = await get(`${this.#path}/tickets`));
+      ({body} = await get(path));
     }
+    this.#hasCodes = true;
     const list = body.tickets ?? [];
     const taken = list.filter((one) => one.void_reason === 'transferred' && this.#offered.has(one.id));
     this.#offered = new Set(list.filter((one) => one.offer).map((one) => one.id));

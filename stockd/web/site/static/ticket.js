@@ -28,12 +28,16 @@ const voidWords = {
   cancelled: 'ticket.cancelled',
 };
 
+const codes = new Map(); // the object URLs of the codes that came with a list of tickets, by ticket
+
 async function codeOf(ticket, li) {
   if (ticket.state !== 'valid') return make('p', 'void', t(voidWords[ticket.void_reason] ?? 'ticket.replaced'));
   if (ticket.needs_name) return make('p', 'void', t('ticket.needs_name'));
   try {
     const alt = t('ticket.code', {place: placeText(ticket)});
-    const image = make('img', {src: await fetched(ticket.svg), alt, width: 320, height: 320});
+    const svg = ticket.svg_text && new Blob([ticket.svg_text], {type: 'image/svg+xml'});
+    if (svg) codes.set(ticket.id, URL.createObjectURL(svg));
+    const image = make('img', {src: codes.get(ticket.id) ?? await fetched(ticket.svg), alt, width: 320, height: 320});
     return make('button', {className: 'qr', onclick: () => enlarge(li)}, image, make('span', '', t('ticket.enlarge')));
   } catch {
     return make('p', 'notice bad', t('ticket.no_code'));
