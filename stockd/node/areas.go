@@ -1,7 +1,6 @@
 package node
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"math"
@@ -218,7 +217,7 @@ func (n *Node) candidateSegments(e *Event, home *Segment, ask stock.Ask) []stock
 		no    stock.SegmentNo
 		order int64 // sort key: free units, plus a bonus if the segment is local
 	}
-	options := make([]option, 0, len(home.Shares))
+	best := make([]option, 0, areaCandidatesMax)
 	counts, _, _ := n.CountsIn(e.Number, ask.Allocations)
 	for _, no := range home.Shares {
 		c, known := counts[no]
@@ -235,12 +234,17 @@ func (n *Node) candidateSegments(e *Event, home *Segment, ask stock.Ask) []stock
 				o.order = math.MaxInt64 // use named allocations before public units
 			}
 		}
-		options = append(options, o)
+		at := len(best)
+		for at > 0 && best[at-1].order < o.order {
+			at--
+		}
+		if at < areaCandidatesMax {
+			best = slices.Insert(best[:min(len(best), areaCandidatesMax-1)], at, o)
+		}
 	}
-	slices.SortStableFunc(options, func(a, b option) int { return cmp.Compare(b.order, a.order) })
-	var list []stock.SegmentNo
-	for _, o := range options[:min(len(options), areaCandidatesMax)] {
-		list = append(list, o.no)
+	list := make([]stock.SegmentNo, len(best))
+	for i, o := range best {
+		list[i] = o.no
 	}
 	return list
 }
