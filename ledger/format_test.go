@@ -11,6 +11,8 @@ import (
 	"github.com/google/uuid"
 
 	"ticketrush/ledger"
+	"ticketrush/ledger/db"
+	"ticketrush/ledger/reconcile"
 	"ticketrush/stockd/stock"
 )
 
@@ -239,6 +241,8 @@ func unitHistory(t *testing.T, before, after int) (b *bench, report string) {
 		add(b.db.DetailSeats(ctx, op.Hold))
 		add(b.db.DetailMovements(ctx, op.Hold))
 	}
+	add(b.queryInt(`SELECT count(DISTINCT label) FROM (`+db.ExportMovements+`) m`,
+		"2096-01-01", "2097-01-01", 0, ""), nil)
 	add(b.db.TicketsOutside(ctx, make([]uuid.UUID, 3), slices.Repeat([]uuid.UUID{b.eventUID()}, 3),
 		[]int64{int64(unitID(7)), int64(unitID(9)), int64(unitID(11))}))
 	return b, report
@@ -283,11 +287,43 @@ func TestFlushRejectsWrongListedUnits(t *testing.T) {
 		"a pin that skips a version":  changed(pinOp(unitID(2), unitID(3)), func(op *stock.Op) { op.Moves[1].Ver++ }),
 		"a release of another's unit": b.op(release, other, held, available, unitID(2)),
 	} {
-		var rejected *ledger.ConstraintError
-		if _, err := b.lane.Flush(b.batch(op)); !errors.As(err, &rejected) || rejected.Code[:2] != "23" {
-			t.Errorf("%s: got %v, want a constraint violation", name, err)
+		// A rejected operation in the batch selects the general way of counting.
+		for _, ops := range [][]stock.Op{{op}, {op, b.op(extend, uuid.New(), 0, 0)}} {
+			var rejected *ledger.ConstraintError
+			if _, err := b.lane.Flush(b.batch(ops...)); !errors.As(err, &rejected) || rejected.Code[:2] != "23" {
+				t.Errorf("%s, in a batch of %d: got %v, want a constraint violation", name, len(ops), err)
+			}
 		}
 	}
+}
+
+func TestReconcileChecksListedUnits(t *testing.T) {
+	t.Parallel()
+	for name, change := range map[string]string{
+		"another unit":           `UPDATE ledger.holds SET units[1] = units[1] + 20 WHERE state = 1`,
+		"no units":               `UPDATE ledger.holds SET units = NULL WHERE state = 1`,
+		"no row of a pinned one": `DELETE FROM ledger.seats WHERE label = 'floor#5'`,
+	} {
+		b, _ := unitHistory(t, 2, 2)
+		if b.exec(change); len(brokenStock(b.reconcile(reconcile.Options{}))["seats"]) == 0 {
+			t.Errorf("%s: the replay of the journal found nothing", name)
+		}
+	}
+}
+
+func TestLatePaymentAdoptsListedUnits(t *testing.T) {
+	t.Parallel()
+	b := newBench(t, database(t).DSN)
+	_, orderID := b.checkout(unitID(1))
+	id, h := b.hold(unitID(2))
+	b.want(b.flush(h), applied)
+	for _, unit := range []stock.SeatID{unitID(1), unitID(2)} {
+		if _, err := b.db.LateAdopt(t.Context(), orderID, 1, id, []stock.SeatID{unit}, b.now); err != nil {
+			t.Fatal(err)
+		}
+	}
+	b.wantCount(1, `ledger.orders o JOIN ledger.order_lines l ON l.order_id = o.id WHERE o.hold = $1 AND l.seat = $2`,
+		id, unitID(2))
 }
 
 // The loss took the pin of one hold, and the sale of a unit whose earlier hold had ended.

@@ -80,8 +80,8 @@ func TestNamesFindPartialIndexes(t *testing.T) {
 	}{
 		{db.OrdersToFollow, []any{b.now, 10}, []string{"orders_paid"}},
 		{db.OrdersOverdue, []any{b.now, true, 10}, []string{"orders_paying", "orders_stuck"}},
-		{db.OrdersToSell, []any{10}, []string{"holds_pinned"}},
-		{db.PinsToFree, []any{10}, []string{"holds_pinned"}},
+		{db.OrdersToSell, []any{10}, []string{"holds_paying"}},
+		{db.PinsToFree, []any{10}, []string{"holds_paying"}},
 		{db.WideLost, []any{10}, []string{"holds_trying"}},
 		{db.HoldsOfSegments, []any{pq.Array([]int{1}), pq.Array([]int{1}), pq.Array([]int{1})}, []string{"holds_live"}},
 	} {

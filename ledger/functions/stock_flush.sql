@@ -282,6 +282,54 @@ BEGIN
     RETURN v_out;
 END $$;
 
+-- Returns the number of a flush's seats that enter a state, minus those that leave it.
+CREATE OR REPLACE FUNCTION ledger.net_change(state smallint, s_from smallint[], s_to smallint[]) RETURNS int
+    LANGUAGE sql IMMUTABLE AS $$
+    SELECT cardinality(array_positions(s_to, state)) - cardinality(array_positions(s_from, state))
+$$;
+
+-- Updates the segments' counters. Returns the number of valid new units of single-segment holds: those that have their
+-- first version and belong to their operation's segment, which is an area.
+CREATE OR REPLACE FUNCTION ledger.flush_counters(v_out smallint[], o_kind smallint[], o_event int[], o_segment int[],
+    o_area boolean[], s_op int[], s_seat bigint[], s_ver int[], s_from smallint[], s_to smallint[]) RETURNS bigint
+    LANGUAGE plpgsql AS $$
+#variable_conflict use_column
+DECLARE
+    v_count bigint;
+BEGIN
+    -- All operations apply to one segment, and only holds take available seats.
+    IF 0 = ALL (v_out) AND o_event[1] = ALL (o_event) AND o_segment[1] = ALL (o_segment) AND o_area[1] = ALL (o_area)
+        AND NOT o_kind && ARRAY[ledger.kind('leg'), ledger.kind('allot')] THEN
+        UPDATE ledger.segments g SET held = g.held + ledger.net_change(ledger.seat_state('held'), s_from, s_to),
+               paying = g.paying + ledger.net_change(ledger.seat_state('paying'), s_from, s_to),
+               sold = g.sold + ledger.net_change(ledger.seat_state('sold'), s_from, s_to)
+         WHERE g.event = o_event[1] AND g.segment = o_segment[1]
+        RETURNING g.area::int INTO v_count;
+        IF v_count = 1 AND o_area[1] AND o_segment[1]::bigint << 24 <= ALL (s_seat)
+            AND (o_segment[1]::bigint + 1) << 24 > ALL (s_seat)
+            AND array_positions(s_ver, 1) = array_positions(s_from, ledger.seat_state('available')) THEN
+            RETURN cardinality(array_positions(s_ver, 1));
+        END IF;
+        RETURN 0;
+    END IF;
+    WITH counted AS (
+        UPDATE ledger.segments g SET held = g.held + d.held, paying = g.paying + d.paying, sold = g.sold + d.sold
+          FROM (SELECT o_event[s.op] AS event, o_segment[s.op] AS segment,
+                       sum((s_to[s.i] = ledger.seat_state('held'))::int
+                           - (s_from[s.i] = ledger.seat_state('held'))::int) AS held,
+                       sum((s_to[s.i] = ledger.seat_state('paying'))::int
+                           - (s_from[s.i] = ledger.seat_state('paying'))::int) AS paying,
+                       sum((s_to[s.i] = ledger.seat_state('sold'))::int
+                           - (s_from[s.i] = ledger.seat_state('sold'))::int) AS sold,
+                       count(*) FILTER (WHERE o_area[s.op] AND o_kind[s.op] = ledger.kind('hold') AND s_ver[s.i] = 1
+                           AND s_seat[s.i] >> 24 = o_segment[s.op]) AS units
+                  FROM unnest(s_op) WITH ORDINALITY s(op, i) WHERE v_out[s.op] = 0 GROUP BY 1, 2) d
+         WHERE g.event = d.event AND g.segment = d.segment
+        RETURNING g.area, d.units)
+    SELECT coalesce(sum(c.units::int), 0) INTO v_count FROM counted c WHERE c.area;
+    RETURN v_count;
+END $$;
+
 -- Accepts "sold out" only if all segments of the area together have sold its whole capacity, including capacity in
 -- transit. One statement reads them all from the same snapshot.
 CREATE OR REPLACE FUNCTION ledger.flush_sold_out(v_out smallint[], o_kind smallint[], o_refused smallint[],
@@ -336,6 +384,13 @@ BEGIN
     RETURN v_bytes;
 END $$;
 
+-- Returns a batch's hash in its partition's chain. Package journal defines the same format.
+CREATE OR REPLACE FUNCTION ledger.batch_hash(part int, seq bigint, epoch bigint, batch uuid, prev bytea, digest bytea,
+    outcomes bytea) RETURNS bytea LANGUAGE sql IMMUTABLE AS $$
+    SELECT sha256('ticketrush/batch/v1'::bytea || int4send(part) || int8send(seq) || int8send(epoch)
+        || uuid_send(batch) || prev || digest || outcomes)
+$$;
+
 -- ledger.flush is the only writer of stock. One call is one transaction and one round trip. Each step is a separate
 -- statement under READ COMMITTED, so that after a lock wait it sees what the other transaction committed.
 --
@@ -371,6 +426,7 @@ DECLARE
     -- An adoption flushes without a session. It alone may take quarantined seats, and hold a spent unit again.
     c_adoption constant boolean := p_session = 0;
     c_keys constant int := cardinality(array_remove(o_key, c_none));
+    c_single constant boolean := cardinality(w_part) = 1; -- usual in a rush; it needs no joins, sorts or groups
     v_compact boolean;             -- format level 2: a new hold's row contains its key and its units
     v_halted boolean;
     v_recovered boolean;
@@ -382,6 +438,7 @@ DECLARE
     v_prices bigint[];    -- of each seat that is sold
     v_prev bytea[];       -- the previous batch's hash, for each work
     v_bytes bytea;        -- v_out, as it is stored and returned
+    v_hash bytea;
     v_ids int[];
     v_keys text[];
     v_sums int[];
@@ -394,11 +451,17 @@ DECLARE
 BEGIN
     -- Fencing: lock the partition rows in order, and compare session, epoch and sequence number. After a lock wait,
     -- Postgres rechecks the conditions on the updated row.
-    SELECT array_agg(f.i), array_agg(f.head_hash) INTO v_ids, v_prev FROM (
-        SELECT i, p.head_hash FROM generate_subscripts(w_part, 1) i JOIN ledger.part p ON p.part = w_part[i]
-         WHERE p.epoch = w_epoch[i] AND p.session = p_session AND p.applied_seq = w_seq[i] - 1
-         ORDER BY p.part FOR NO KEY UPDATE OF p) f;
-    IF coalesce(cardinality(v_ids), 0) < cardinality(w_part) THEN
+    IF c_single THEN
+        SELECT ARRAY[p.head_hash] INTO v_prev FROM ledger.part p
+         WHERE p.part = w_part[1] AND p.epoch = w_epoch[1] AND p.session = p_session AND p.applied_seq = w_seq[1] - 1
+           FOR NO KEY UPDATE;
+    ELSE
+        SELECT array_agg(f.i), array_agg(f.head_hash) INTO v_ids, v_prev FROM (
+            SELECT i, p.head_hash FROM generate_subscripts(w_part, 1) i JOIN ledger.part p ON p.part = w_part[i]
+             WHERE p.epoch = w_epoch[i] AND p.session = p_session AND p.applied_seq = w_seq[i] - 1
+             ORDER BY p.part FOR NO KEY UPDATE OF p) f;
+    END IF;
+    IF coalesce(cardinality(v_prev), 0) < cardinality(w_part) THEN
         SELECT array_agg((u.i = ANY (coalesce(v_ids, '{}')))::int::smallint ORDER BY u.i),
             array_agg(coalesce(v_prev[array_position(v_ids, u.i::int)], '') ORDER BY u.i) INTO v_status, v_prev
             FROM generate_series(1, cardinality(w_part)) u(i);
@@ -518,23 +581,10 @@ BEGIN
             o_attempt, o_w, w_part, w_seq);
     END IF;
     IF c_kept THEN PERFORM ledger.flush_kept(1, v_out, o_event, o_segment, o_area, s_op, s_from, s_type); END IF;
-    -- v_count is the number of new units that have their first version and belong to an area.
-    WITH counted AS (
-        UPDATE ledger.segments g SET held = g.held + d.held, paying = g.paying + d.paying, sold = g.sold + d.sold
-          FROM (SELECT o_event[s.op] AS event, o_segment[s.op] AS segment,
-                       sum((s_to[s.i] = ledger.seat_state('held'))::int
-                           - (s_from[s.i] = ledger.seat_state('held'))::int) AS held,
-                       sum((s_to[s.i] = ledger.seat_state('paying'))::int
-                           - (s_from[s.i] = ledger.seat_state('paying'))::int) AS paying,
-                       sum((s_to[s.i] = ledger.seat_state('sold'))::int
-                           - (s_from[s.i] = ledger.seat_state('sold'))::int) AS sold,
-                       count(*) FILTER (WHERE o_area[s.op] AND o_kind[s.op] = ledger.kind('hold') AND s_ver[s.i] = 1
-                           AND s_seat[s.i] >> 24 = o_segment[s.op]) AS units
-                  FROM unnest(s_op) WITH ORDINALITY s(op, i) WHERE v_out[s.op] = 0 GROUP BY 1, 2) d
-         WHERE g.event = d.event AND g.segment = d.segment
-        RETURNING g.area, d.units)
-    SELECT coalesce(sum(c.units::int), 0) INTO v_count FROM counted c WHERE c.area;
-    IF v_compact THEN v_moved := v_moved + v_count; END IF;
+    IF cardinality(s_op) > 0 THEN
+        v_count := ledger.flush_counters(v_out, o_kind, o_event, o_segment, o_area, s_op, s_seat, s_ver, s_from, s_to);
+        IF v_compact THEN v_moved := v_moved + v_count; END IF;
+    END IF;
     IF c_kept THEN PERFORM ledger.flush_kept(-1, v_out, o_event, o_segment, o_area, s_op, s_to, s_type); END IF;
     IF ledger.refusal('sold_out') = ANY (o_refused) THEN
         v_out := ledger.flush_sold_out(v_out, o_kind, o_refused, o_event, o_segment);
@@ -666,11 +716,18 @@ BEGIN
 
     -- Append one hash-chained row per partition, and update each partition row once.
     v_bytes := ledger.int2s(v_out);
+    IF c_single AND v_status[1] = 1 THEN
+        v_hash := ledger.batch_hash(w_part[1], w_seq[1], w_epoch[1], p_batch, v_prev[1], w_digest[1], v_bytes);
+        INSERT INTO ledger.flush_batches(part, seq, epoch, batch, digest, outcomes, prev_hash, hash, source_addr)
+            VALUES (w_part[1], w_seq[1], w_epoch[1], p_batch, w_digest[1], v_bytes, v_prev[1], v_hash,
+                inet_client_addr());
+        UPDATE ledger.part p SET applied_seq = w_seq[1], head_hash = v_hash WHERE p.part = w_part[1];
+        RETURN int2send(1::smallint) || v_bytes;
+    END IF;
     WITH b AS (
         INSERT INTO ledger.flush_batches(part, seq, epoch, batch, digest, outcomes, prev_hash, hash, source_addr)
             SELECT w_part[i], w_seq[i], w_epoch[i], p_batch, w_digest[i], x.o, v_prev[i],
-                   sha256('ticketrush/batch/v1'::bytea || int4send(w_part[i]) || int8send(w_seq[i])
-                       || int8send(w_epoch[i]) || uuid_send(p_batch) || v_prev[i] || w_digest[i] || x.o),
+                   ledger.batch_hash(w_part[i], w_seq[i], w_epoch[i], p_batch, v_prev[i], w_digest[i], x.o),
                    inet_client_addr()
               FROM generate_subscripts(w_part, 1) i,
                    LATERAL (SELECT substr(v_bytes, 2 * w_lo[i] - 1, 2 * (w_hi[i] - w_lo[i] + 1)) AS o) x

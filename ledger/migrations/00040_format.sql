@@ -29,6 +29,15 @@ DROP INDEX CONCURRENTLY IF EXISTS ledger.holds_request;
 CREATE UNIQUE INDEX CONCURRENTLY holds_request ON ledger.holds (request_key, request_scope)
     WHERE request_key IS NOT NULL;
 
+-- holds_pinned was keyed by order_id, so opening an order wrote new entries to every index of the hold. Its queries
+-- read the whole index and need no key.
+DROP INDEX CONCURRENTLY IF EXISTS ledger.holds_paying;
+CREATE INDEX CONCURRENTLY holds_paying ON ledger.holds (event) WHERE state = 1 AND attempt > 0;
+DROP INDEX CONCURRENTLY IF EXISTS ledger.holds_pinned;
+
+-- One flush often changes most seats of a page. Without room for their new versions, it has to update the indexes.
+ALTER TABLE ledger.seats SET (fillfactor = 45);
+
 -- +goose Down
 -- +goose StatementBegin
 DO $$
