@@ -124,6 +124,9 @@ func (s allocationTest) upgrade() {
 	const old = `INSERT INTO ledger.sess(node, api_addr, internal_addr, expires_at)
 		VALUES ('elder', '', '', now() + interval '1 hour') RETURNING id`
 	s.c.onLedger(func(db *ledger.DB) error {
+		if err := db.FormatSet(s.Context(), 1); err != nil {
+			return err
+		}
 		var session int64
 		if err := db.SQL().QueryRowContext(s.Context(), old).Scan(&session); err != nil {
 			return err

@@ -292,7 +292,7 @@ func TestOldCrashIsNoWitnessAfterACleanStop(t *testing.T) {
 	t.Parallel()
 	p := newReplicaPair(t)
 	noError(t, p.primary.Exec(t.Context(), "postgres", `INSERT INTO ledger.sess(node, api_addr, internal_addr, run,
-		allots, expires_at) VALUES ('n0', '', '', gen_random_uuid(), true, now() - interval '1 day')`))
+		allots, format_level, expires_at) VALUES ('n0', '', '', gen_random_uuid(), true, 2, now() - interval '1 day')`))
 	g := startGang(&gang{t: t, dsn: p.dsn(), configure: func(c *Config) { c.AsynchronousLedger = true }}, 1)
 	e := g.putOnSale("switched", 1, 2, 10)
 	g.nodes[0].stop(t)
@@ -328,8 +328,8 @@ func TestEvidenceSurvivesATakeoverBeforeTheFailoverIsNoticed(t *testing.T) {
 			// The session of another node keeps the partition from being claimed and loaded again.
 			noError(t, p.primary.Exec(t.Context(), "postgres", fmt.Sprintf(`WITH
 				ended AS (UPDATE ledger.sess SET dead = true WHERE %t),
-				other AS (INSERT INTO ledger.sess(node, api_addr, internal_addr, allots, expires_at)
-					VALUES ('other', '', '', true, 'infinity') RETURNING id)
+				other AS (INSERT INTO ledger.sess(node, api_addr, internal_addr, allots, format_level, expires_at)
+					VALUES ('other', '', '', true, 2, 'infinity') RETURNING id)
 				UPDATE ledger.part SET session = (SELECT id FROM other), epoch = epoch + 1 WHERE part = %d`,
 				sessionEnds, part)))
 			if !sessionEnds {

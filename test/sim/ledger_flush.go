@@ -377,7 +377,8 @@ func (f *flush) appendChain() error {
 		op := &f.ops[i]
 		again := f.out[i] == stock.OutcomeOrderLocked || f.out[i] == stock.OutcomeLimitBusy
 		key := requestKey{op.Request.Scope, op.Request.Key}
-		if again && f.status[op.work] == 1 && (batchKey{f.keys[key].part, f.keys[key].seq}) == f.at(op.work) {
+		row := f.keys[key]
+		if again && f.status[op.work] == 1 && (batchKey{row.part, row.seq}) == f.at(op.work) && row.row == op.row {
 			delete(f.keys, key)
 		}
 	}
