@@ -15,8 +15,8 @@ type (
 	MailRequest = db.MailAgainParams
 )
 
-// MailOfOrder returns an order's encrypted contact and the state of its latest ticket mail, which is empty if there is
-// none. It returns ErrNotFound if the order has no contact.
+// MailOfOrder returns an order's encrypted contact and the state of its latest ticket mail. Each is empty if there is
+// none.
 func (l *DB) MailOfOrder(ctx context.Context, order uuid.UUID) (db.MailsOfOrdersRow, error) {
 	return l.bulk.Mail(ctx, order)
 }

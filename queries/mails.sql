@@ -41,8 +41,8 @@ UPDATE ledger.mails SET state = @state, reason = @reason, due_at = now() + make_
 -- Returns each order's encrypted contact, and the state of the latest mail with its tickets.
 -- name: MailsOfOrders :many
 SELECT w.id::uuid AS id, c.sealed, coalesce(m.state, '')::text AS state, coalesce(m.reason, '')::text AS reason
-  FROM unnest(@ids::uuid[]) AS w(id),
-       LATERAL (SELECT x.sealed FROM ledger.contacts x WHERE x.order_id = w.id OFFSET 0) c
+  FROM unnest(@ids::uuid[]) AS w(id)
+  LEFT JOIN LATERAL (SELECT x.sealed FROM ledger.contacts x WHERE x.order_id = w.id OFFSET 0) c ON true
   LEFT JOIN LATERAL (SELECT x.state, x.reason FROM ledger.mails x
       WHERE x.order_id = w.id AND x.notice IS NULL AND x.state <> 'dropped' ORDER BY x.seq DESC LIMIT 1) m ON true;
 

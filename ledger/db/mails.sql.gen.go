@@ -209,8 +209,8 @@ func (q *Queries) MailSwitchOn(ctx context.Context, seconds float64) error {
 
 const MailsOfOrders = `-- name: MailsOfOrders :many
 SELECT w.id::uuid AS id, c.sealed, coalesce(m.state, '')::text AS state, coalesce(m.reason, '')::text AS reason
-  FROM unnest($1::uuid[]) AS w(id),
-       LATERAL (SELECT x.sealed FROM ledger.contacts x WHERE x.order_id = w.id OFFSET 0) c
+  FROM unnest($1::uuid[]) AS w(id)
+  LEFT JOIN LATERAL (SELECT x.sealed FROM ledger.contacts x WHERE x.order_id = w.id OFFSET 0) c ON true
   LEFT JOIN LATERAL (SELECT x.state, x.reason FROM ledger.mails x
       WHERE x.order_id = w.id AND x.notice IS NULL AND x.state <> 'dropped' ORDER BY x.seq DESC LIMIT 1) m ON true
 `

@@ -487,8 +487,12 @@ WITH moved AS (
 queued AS (
     INSERT INTO ledger.outbox(dedup, topic, payload, due_at)
         SELECT 'sandbox-webhook:' || gen_random_uuid(), 'sandbox-webhook',
-               jsonb_build_object('states', jsonb_object_agg(m.ref, m.state)), $5::timestamptz
-          FROM moved m WHERE m.resend HAVING count(*) > 0)
+               jsonb_build_object('states', jsonb_object_agg(m.ref, m.state), 'body', m.body), $5::timestamptz
+          FROM (SELECT x.ref, x.state, CASE WHEN (SELECT i.format_level FROM ledger.identity i WHERE i.one) = 1
+                    THEN jsonb_build_object('id', x.ref || ':' || x.state, 'payment', x.ref, 'type', x.state,
+                        'amount', x.amount, 'currency', x.currency, 'at', extract(epoch FROM now())::bigint) END AS body
+                  FROM moved x WHERE x.resend) m
+         GROUP BY m.body)
 SELECT n::int, ref, payment, order_id, amount, currency, return_url, state FROM moved
 `
 
@@ -504,8 +508,9 @@ type SandboxTransitionsRow struct {
 }
 
 // Stores buyers' decisions, and returns the payments that were in the expected state, with their index from 1. The same
-// commit enqueues one job that resends the webhooks of those marked in resend, so that a crash loses none. It locks
-// payments in the same order as SandboxMove.
+// commit enqueues one job that resends the webhooks of those marked in resend, so that a crash loses none. Nodes of
+// format level 1 need a job for each payment, with the webhook's body. It locks payments in the same order as
+// SandboxMove.
 func (q *Queries) SandboxTransitions(ctx context.Context, refs []string, fromStates []string, toStates []string, resend []bool, due time.Time) ([]SandboxTransitionsRow, error) {
 	rows, err := q.db.QueryContext(ctx, SandboxTransitions,
 		pq.Array(refs),

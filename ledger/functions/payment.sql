@@ -39,7 +39,7 @@ DECLARE
     v_locked uuid[];
     r record;
 BEGIN
-    PERFORM ledger.reject_if_halted();
+    IF ledger.halted() THEN RETURN v_attempts; END IF;
     v_locked := ARRAY(SELECT x.id FROM ledger.orders x WHERE x.id = ANY (p_orders) FOR NO KEY UPDATE SKIP LOCKED);
     -- A separate statement, so that its snapshot follows the order locks.
     FOR r IN

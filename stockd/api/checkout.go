@@ -39,7 +39,8 @@ func (c basicCheckout) Read(ctx context.Context, id uuid.UUID, withTickets bool)
 	return r, err
 }
 
-func (basicCheckout) Await(context.Context, uuid.UUID) {}
+func (basicCheckout) Await(context.Context, uuid.UUID)           {}
+func (basicCheckout) AwaitFulfilment(context.Context, uuid.UUID) {}
 
 func (c basicCheckout) Pay(ctx context.Context, o ledger.Order, req order.PayRequest) (ledger.Payment, bool, error) {
 	return c.orders.StartPayment(ctx, o.ID, req.Key, req.Provider, req.ReturnURL)

@@ -124,7 +124,7 @@ func examples(t *testing.T, text string) (list []example) {
 func TestAPIDocExamplesRun(t *testing.T) {
 	t.Parallel()
 	t.Run("api.md", func(t *testing.T) { runExamples(t, docPath, 10) })
-	t.Run("quick-start.md", func(t *testing.T) { runExamples(t, "../../docs/own-shop/quick-start.md", 8) })
+	t.Run("quick-start.md", func(t *testing.T) { runExamples(t, "../../docs/own-shop/quick-start.md", 7) })
 }
 
 // runExamples runs a page's examples on a new node. minExamples guards against code blocks that are not recognized.

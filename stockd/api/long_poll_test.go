@@ -97,6 +97,6 @@ func TestLongPoll(t *testing.T) {
 		for _, bad := range []string{"21", "-1", "1.5", "", "soon", "99999999999999999999", "1&wait_s=2"} {
 			c.do(1, "GET", path+"?wait_s="+bad, "", orderToken(order)).want(t, 422, "invalid")
 		}
-		c.do(1, "GET", path+"?wait_s=1", "").want(t, 403, "not-yours")
+		c.do(1, "GET", path+"?wait_s=1", "").want(t, 403, "hold-not-yours")
 	})
 }

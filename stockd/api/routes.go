@@ -65,7 +65,7 @@ func (s *server) orderRoutes() []route {
 		{http.MethodPost, "/v1/holds/{id}/order", s.orders.OpenOrder, withHold, buy},
 		{http.MethodGet, "/v1/orders", s.orders.ListOrders, nil, look},
 		{http.MethodPatch, "/v1/orders/{id}/buyer", s.orders.CorrectAddress, withKey, buy},
-		{http.MethodGet, "/v1/orders/{id}", s.orders.GetOrder, withOrder, look},
+		{http.MethodGet, "/v1/orders/{id}", s.orders.GetOrder, withOrder, await},
 		{http.MethodPost, "/v1/orders/{id}/cancel", s.orders.CancelOrder, withOrder, buy},
 		{http.MethodPost, "/v1/orders/{id}/offer", s.orders.AnswerSeatOffer, withOrder, buy},
 		{http.MethodPost, "/v1/orders/{id}/refunds", s.orders.RefundOrder, withOrder, buy},
@@ -84,7 +84,7 @@ func (s *server) orderRoutes() []route {
 
 func (s *server) ticketRoutes() []route {
 	return []route{
-		{http.MethodGet, "/v1/orders/{id}/tickets", s.tickets.ListTickets, withOrder, look},
+		{http.MethodGet, "/v1/orders/{id}/tickets", s.tickets.ListTickets, withOrder, await},
 		{http.MethodGet, "/v1/orders/{id}/tickets.html", s.tickets.PrintTickets, withOrder, look},
 		{http.MethodGet, "/v1/orders/{id}/tickets.pdf", s.tickets.GetTicketsPDF, withOrder, look},
 		{http.MethodGet, "/v1/orders/{id}/calendar.ics", s.tickets.GetCalendar, withOrder, look},

@@ -22,6 +22,7 @@ type policy struct {
 	read      bool // counts against the read rate limit
 	streaming bool // has no overall deadline, only the timeout per write
 	dryRun    bool // the handler supports dry_run
+	awaits    bool // reads an order whose tickets may be about to be issued, and supports long polls
 }
 
 var (
@@ -29,6 +30,7 @@ var (
 	browse  = policy{class: shed.Browse, read: true}
 	hold    = policy{class: shed.Hold}
 	look    = policy{class: shed.Look, read: true}
+	await   = policy{class: shed.Look, read: true, awaits: true}
 	buy     = policy{class: shed.Buy}
 	operate = policy{class: shed.Operate}
 	export  = policy{class: shed.Operate, streaming: true}
@@ -61,6 +63,11 @@ func (s *server) admitAndServe(rt route, w *recorder, r *http.Request) error {
 
 // serveWithSlot waits for a concurrency slot from the load shedder and then runs the handler.
 func (s *server) serveWithSlot(rt route, w *recorder, r *http.Request, arrived time.Time) error {
+	if rt.awaits { // saves the client another request; it waits without a slot
+		if id, err := rest.PathOrderID(r); err == nil {
+			s.Checkout.AwaitFulfilment(r.Context(), id)
+		}
+	}
 	release, err := s.acquireSlot(r.Context(), rt.class)
 	if err != nil {
 		return err
@@ -72,6 +79,9 @@ func (s *server) serveWithSlot(rt route, w *recorder, r *http.Request, arrived t
 	}
 	ctx, cancel := rest.DetachContext(r.Context())
 	defer cancel()
+	if rt.awaits && rest.IsLongPoll(r) { // an abandoned long poll must not keep its place among the waiters
+		defer context.AfterFunc(r.Context(), cancel)()
+	}
 	return rt.serve(w, r.WithContext(node.Arrived(ctx, arrived)))
 }
 

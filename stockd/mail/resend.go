@@ -2,7 +2,6 @@ package mail
 
 import (
 	"context"
-	"errors"
 	"strings"
 	"time"
 
@@ -106,7 +105,7 @@ type Status struct {
 // Status returns the delivery status of an order's tickets, or nil if the order has no e-mail address.
 func (o *Outbox) Status(ctx context.Context, order uuid.UUID) (status *Status, err error) {
 	last, err := o.ledger.MailOfOrder(ctx, order)
-	if err != nil && !errors.Is(err, ledger.ErrNotFound) {
+	if err != nil {
 		return nil, err
 	}
 	buyer, _ := o.config.Contacts.Open(order, last.Sealed) // a contact that cannot be decrypted has no address

@@ -123,3 +123,22 @@ func TestSandboxResendsOnlyMissedWebhooks(t *testing.T) {
 		t.Errorf("the shop got %d webhooks, want 2; the order of the lost one is %s", webhooks, state)
 	}
 }
+
+// Until the format level is raised, an older node may run the job. It sends only the job's body.
+func TestSandboxResendJobHasBodyAtLevelOne(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	if _, err := w.ledger.SQL().ExecContext(t.Context(), "UPDATE ledger.identity SET format_level = 1"); err != nil {
+		t.Fatal(err)
+	}
+	o, p := w.sandboxOrder(1, time.Minute)
+	w.setClockAndDrop(0, true)
+	w.submitPayPage(p, "success")
+	w.setClockAndDrop(0, false)
+	var body []byte
+	err := w.ledger.SQL().QueryRowContext(t.Context(), "SELECT payload -> 'body' FROM ledger.outbox").Scan(&body)
+	if err := errors.Join(err, w.sandbox.Send(t.Context(), w.webhookServer.URL, body, time.Now())); err != nil {
+		t.Fatalf("%s: %v", body, err)
+	}
+	w.awaitState(o.ID, order.Issued)
+}

@@ -59,6 +59,24 @@ func (s *Service) Await(ctx context.Context, id uuid.UUID) {
 	}
 }
 
+// fulfilWait limits AwaitFulfilment. It is well below an edge's read timeout.
+const fulfilWait = 250 * time.Millisecond
+
+// AwaitFulfilment waits briefly if this node is fulfilling the order, and otherwise returns immediately.
+func (s *Service) AwaitFulfilment(ctx context.Context, id uuid.UUID) {
+	s.mu.Lock()
+	fulfilled := s.following[id]
+	s.mu.Unlock()
+	if fulfilled == nil {
+		return
+	}
+	select {
+	case <-fulfilled:
+	case <-time.After(fulfilWait):
+	case <-ctx.Done():
+	}
+}
+
 // checkWaiters ends the waits for those orders that are due for a check and have settled.
 func (s *Service) checkWaiters(ctx context.Context) error {
 	for ids := range slices.Chunk(s.waiters.due(time.Now()), waitersMax/10) {

@@ -3,6 +3,7 @@ package bench
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -33,7 +34,8 @@ func (r *rushResult) cpuPerOrder(programs ...string) (ms float64) {
 }
 
 // Rushes runs the demo's rush with the given number of fans, and writes the servers' CPU time per paid order and the
-// nodes' memory. If Options.Before is set, the same fans then buy from that version. It runs in the repository's root.
+// nodes' memory. If Options.Before is set, that version's fans buy from both versions: newer fans would send it
+// requests that its pages never made. Rushes must run in the repository's root.
 func Rushes(ctx context.Context, o Options, fans int, out io.Writer) error {
 	caddyfile, err := os.ReadFile("Caddyfile")
 	if err != nil {
@@ -67,7 +69,7 @@ func Rushes(ctx context.Context, o Options, fans int, out io.Writer) error {
 	return nil
 }
 
-// runRush starts a demo, sends this version's fans to it, and stops it.
+// runRush starts a demo, sends fans to it, and stops it.
 func runRush(ctx context.Context, o Options, fans int, server *exec.Cmd) (r rushResult, err error) {
 	lines, err := server.StdoutPipe()
 	if err != nil {
@@ -90,8 +92,8 @@ func runRush(ctx context.Context, o Options, fans int, server *exec.Cmd) (r rush
 	for program, pids := range programs {
 		r.cpu[program] = -processorTime(pids)
 	}
-	crowd := exec.CommandContext(ctx, o.Stockd, "rush", "--url", ready.Site, "--fans", strconv.Itoa(fans),
-		"--deadline", "30m")
+	crowd := exec.CommandContext(ctx, cmp.Or(o.Before, o.Stockd), "rush", "--url", ready.Site,
+		"--fans", strconv.Itoa(fans), "--deadline", "30m")
 	crowd.Stdout = o.Out
 	if err := crowd.Run(); err != nil {
 		return r, fmt.Errorf("the rush: %w", err)

@@ -37,6 +37,7 @@ type Orders interface {
 type Checkout interface {
 	Read(ctx context.Context, id uuid.UUID, withTickets bool) (ledger.OrderRecord, error)
 	Await(ctx context.Context, id uuid.UUID)
+	AwaitFulfilment(ctx context.Context, id uuid.UUID)
 	Pay(ctx context.Context, o ledger.Order, req order.PayRequest) (p ledger.Payment, again bool, err error)
 }
 

@@ -119,6 +119,7 @@ func (s *Server) stream(w http.ResponseWriter, r *http.Request, ev *rest.Event, 
 			}
 		case delta, open := <-deltas:
 			if !open {
+				_ = out.flush() // the stream ends either way
 				return nil
 			}
 			err = s.writeDelta(r, &out, ev, delta)
