@@ -61,7 +61,7 @@ race: postgres nginx ## Run all tests, and the nodes that they start, under the 
 	$(GO) test -race $(TEST_FLAGS) $(PKG)
 
 RACE_PACKAGES = ./stockd/node ./stockd/rooms ./stockd/cluster ./stockd/api/conns ./stockd/api/shed ./room/host \
-	./caddymodule/line ./caddymodule/upstream ./client ./ledger/batch ./internal/pgconn
+	./caddymodule/line ./caddymodule/upstream ./client ./internal/batch ./internal/pgconn
 RACE_CLUSTER_TESTS = EndToEnd|LimitsOverThreeNodes|EdgesShareOneQueue|LimitsHoldUnderConcurrentClaims|ReloadsUnderLoad
 race-core: postgres ## Run the concurrent packages and a few cluster tests under the race detector.
 	PKG="$(RACE_PACKAGES)" scripts/test.sh -race $(TEST_FLAGS)

@@ -120,6 +120,9 @@ func (a *adoption) endHold(ctx context.Context, id, payment uuid.UUID) error {
 		return err
 	}
 	h := &row.LedgerHold
+	if err := a.q.WriteUnitRows(ctx, int32(a.event.ID), h.Units); err != nil {
+		return err
+	}
 	seats, err := a.q.AdoptionHoldSeats(ctx, a.event.ID, id)
 	if err != nil || len(seats) == 0 {
 		return err

@@ -106,6 +106,10 @@ func TestAdoptPaymentFromEverySurvivingState(t *testing.T) {
 	lose(uuid.New(), seatID(6))
 	b.wideHold(seatID(7), unitID(2))
 	lose(uuid.New(), seatID(7), unitID(2))
+	_, other := b.hold(unitID(3), unitID(200)) // another buyer's hold, of which the sale needs only one unit
+	b.want(b.flush(other), applied)
+	_, moved := b.checkout(unitID(201)) // the hold expired in the lost commits, and the order got another unit
+	lose(moved, unitID(202))
 	lose(uuid.New(), unitRange(3, 60)...)
 	lose(uuid.New(), unitRange(63, 60)...) // needs a lost grant
 	unmatched := uuid.New()
@@ -124,7 +128,7 @@ func TestAdoptPaymentFromEverySurvivingState(t *testing.T) {
 	}
 	b.adopted(ledger.Adopted{}, nil)
 	b.wantCount(0, `ledger.quarantine WHERE resolution IS NULL`)
-	b.wantCount(0, `ledger.seats WHERE state IN (1, 2)`)
+	b.wantCount(0, `ledger.v_seats WHERE state IN (1, 2)`)
 	b.wantCount(1, `ledger.outbox WHERE done_at IS NULL`) // voids the other buyer's payment
 	_, stale := b.hold(seatID(20))
 	if results, err := b.lane.Flush(b.batch(stale)); err != nil || !results[0].Fenced {

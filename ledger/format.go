@@ -37,7 +37,7 @@ func Finalize(ctx context.Context, dsn string) (raised bool, err error) {
 		return false, err
 	}
 	defer pool.Close()
-	return raiseFormat(ctx, pool)
+	return retryLocked(ctx, pool, raiseFormat)
 }
 
 func raiseFormat(ctx context.Context, pool *sql.DB) (raised bool, err error) {
@@ -47,10 +47,15 @@ func raiseFormat(ctx context.Context, pool *sql.DB) (raised bool, err error) {
 	}
 	defer tx.Rollback()
 	q := db.New(tx)
-	if err := q.SessionsLock(ctx); err != nil {
-		return false, migrationError(err)
-	}
 	format, err := q.FormatGet(ctx, FormatLevel)
+	if err == nil && format.FormatLevel < FormatLevel {
+		if _, err = tx.ExecContext(ctx, shortLockTimeout); err == nil {
+			err = q.SessionsLock(ctx)
+		}
+		if err == nil {
+			format, err = q.FormatGet(ctx, FormatLevel)
+		}
+	}
 	switch {
 	case err != nil:
 		return false, migrationError(err)

@@ -65,7 +65,7 @@ func applyFunctions(ctx context.Context, db *sql.DB) (bool, error) {
 		return false, err
 	}
 	// A function may call another that is defined later.
-	if _, err := tx.ExecContext(ctx, "SET LOCAL check_function_bodies = off"); err != nil {
+	if _, err := tx.ExecContext(ctx, "SET LOCAL check_function_bodies = off; "+shortLockTimeout); err != nil {
 		return false, err
 	}
 	if _, err := tx.ExecContext(ctx, text); err != nil {

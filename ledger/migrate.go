@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"time"
 
 	"github.com/lib/pq"
 	"github.com/pressly/goose/v3"
@@ -54,7 +55,7 @@ func Migrate(ctx context.Context, dsn string) ([]Migration, error) {
 	for _, r := range results {
 		done = append(done, Migration{Version: r.Source.Version, Name: r.Source.Path})
 	}
-	replaced, err := applyFunctions(ctx, db)
+	replaced, err := retryLocked(ctx, db, applyFunctions)
 	if err != nil {
 		return done, migrationError(err)
 	}
@@ -169,4 +170,24 @@ func migrator(db *sql.DB) (*goose.Provider, error) {
 		return nil, err
 	}
 	return goose.NewProvider(goose.DialectPostgres, db, dir, goose.WithSessionLocker(locker))
+}
+
+// shortLockTimeout limits the wait for a table lock, because the nodes' statements queue behind a waiting lock.
+const shortLockTimeout = "SET LOCAL lock_timeout = '500ms'"
+
+// retryLocked runs a transaction that uses shortLockTimeout up to ten times, until it gets its locks. The pause lets
+// the queued statements finish.
+func retryLocked(ctx context.Context, pool *sql.DB, run func(context.Context, *sql.DB) (bool, error)) (bool, error) {
+	for try := 1; ; try++ {
+		changed, err := run(ctx, pool)
+		var p *pq.Error
+		if try == 10 || !errors.As(err, &p) || p.Code != "55P03" {
+			return changed, err
+		}
+		select {
+		case <-time.After(500 * time.Millisecond):
+		case <-ctx.Done():
+			return false, err
+		}
+	}
 }

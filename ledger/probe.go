@@ -62,6 +62,7 @@ type Snapshot struct {
 	// first recorded one.
 	Server, Timeline string
 	Verified         bool
+	FormatLevel      int
 }
 
 // Read returns the ledger's identity, and the flush and session rows that the given commit marks refer to.
@@ -81,6 +82,7 @@ func (p Probe) Read(ctx context.Context, marks []witness.Marks) (*Snapshot, erro
 	s := &Snapshot{
 		Ledger: witness.Ledger{ID: row.ID, Generation: row.Generation, Halted: row.HaltedAt.Valid},
 		Halt:   haltOf(&row), Server: row.Server, Timeline: row.Timeline, Verified: row.Verified,
+		FormatLevel: int(row.FormatLevel),
 	}
 	flushes, err := p.queries.MarkedFlushes(ctx, parts, seqs)
 	if err != nil {

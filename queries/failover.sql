@@ -1,7 +1,8 @@
 -- Detection of lost commits, and the halt that follows it.
 
 -- name: IdentityGet :one
-SELECT id, generation, halted_at, halt_reason, server, timeline, (witnesses_from IS NULL)::boolean AS verified
+SELECT id, generation, halted_at, halt_reason, server, timeline, (witnesses_from IS NULL)::boolean AS verified,
+       format_level
   FROM ledger.identity WHERE one;
 
 -- The first node that connects to a new run of Postgres fixes the set of witnesses, before any renewal changes it. A

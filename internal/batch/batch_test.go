@@ -9,8 +9,8 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"ticketrush/internal/pgconn"
 	"ticketrush/internal/batch"
+	"ticketrush/internal/pgconn"
 )
 
 // Wait waits for a running call even after its caller has given up.

@@ -18,7 +18,9 @@ func New[A, R any](limit int, run func(ctx context.Context, batch []A) ([]R, err
 }
 
 // Do submits a request and waits for its result. If ctx is done first, Do returns, but the request still runs.
-func (b *Batcher[A, R]) Do(ctx context.Context, arg A) (result R, err error) { return b.inner.Do(ctx, arg) }
+func (b *Batcher[A, R]) Do(ctx context.Context, arg A) (result R, err error) {
+	return b.inner.Do(ctx, arg)
+}
 
 // Rest blocks until all pending requests have completed. Call it at shutdown, so that no database call outlives its
 // service.

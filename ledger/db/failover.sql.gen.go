@@ -82,18 +82,20 @@ func (q *Queries) HaltBegin(ctx context.Context, reason string, generation int64
 
 const IdentityGet = `-- name: IdentityGet :one
 
-SELECT id, generation, halted_at, halt_reason, server, timeline, (witnesses_from IS NULL)::boolean AS verified
+SELECT id, generation, halted_at, halt_reason, server, timeline, (witnesses_from IS NULL)::boolean AS verified,
+       format_level
   FROM ledger.identity WHERE one
 `
 
 type IdentityGetRow struct {
-	ID         uuid.UUID
-	Generation int64
-	HaltedAt   sql.NullTime
-	HaltReason string
-	Server     string
-	Timeline   string
-	Verified   bool
+	ID          uuid.UUID
+	Generation  int64
+	HaltedAt    sql.NullTime
+	HaltReason  string
+	Server      string
+	Timeline    string
+	Verified    bool
+	FormatLevel int32
 }
 
 // Detection of lost commits, and the halt that follows it.
@@ -108,6 +110,7 @@ func (q *Queries) IdentityGet(ctx context.Context) (IdentityGetRow, error) {
 		&i.Server,
 		&i.Timeline,
 		&i.Verified,
+		&i.FormatLevel,
 	)
 	return i, err
 }

@@ -41,7 +41,8 @@ func TestLongPoll(t *testing.T) {
 	c.gala("gala", "")
 	// paying returns an order that is being paid, its path, and a function that presses a button of the bank at node 0.
 	paying := func(t *testing.T, seat string) (result, string, func(string)) {
-		hold := c.do(0, "POST", "/v1/events/gala/holds", `{"items":[{"seat":"`+seat+`"}]}`, bearerKey(opsKey)).want(t, 201, "")
+		hold := c.do(0, "POST", "/v1/events/gala/holds", `{"items":[{"seat":"`+seat+`"}]}`,
+			bearerKey(opsKey)).want(t, 201, "")
 		order := c.orderOf(hold)
 		path := "/v1/orders/" + order.string("id")
 		page := c.do(0, "POST", path+"/payments", `{"provider":"sandbox"}`, orderToken(order)).want(t, 201, "")

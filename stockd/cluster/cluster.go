@@ -30,6 +30,8 @@ const KeySize = 32
 type Config struct {
 	// Self holds this node's ID and advertised addresses.
 	Self client.Node
+	// FormatLevel is the newest ledger format that this node can read. Default 1.
+	FormatLevel int
 	// Bind is the host:port to listen on for gossip, over UDP and TCP. The host is a local address or name. An empty host,
 	// 0.0.0.0 or [::] selects all interfaces.
 	Bind string
@@ -57,6 +59,8 @@ type Member struct {
 	Gossip  string    // gossip address
 	Started time.Time // if two processes have the same ID, the later one wins
 	Away    bool      // the node reports that it currently cannot own partitions
+	// FormatLevel is the newest ledger format that the node can read.
+	FormatLevel int
 }
 
 // Cluster tracks the cluster's membership. It is safe for concurrent use.
@@ -86,6 +90,7 @@ type meta struct {
 	Accounts bool   `json:"accounts,omitempty"`
 	Started  int64  `json:"at"` // Unix ms
 	Away     bool   `json:"away,omitempty"`
+	Format   int    `json:"format,omitempty"`
 }
 
 // Validate returns all errors in the configuration.
@@ -166,7 +171,8 @@ func Start(cfg Config) (*Cluster, error) {
 // setMeta updates this node's metadata and returns its encoding.
 func (c *Cluster) setMeta(away bool) []byte {
 	self := c.cfg.Self
-	text, err := json.Marshal(meta{self.ID, self.API, self.Internal, self.TLS, self.Accounts, c.started, away})
+	text, err := json.Marshal(meta{self.ID, self.API, self.Internal, self.TLS, self.Accounts, c.started, away,
+		c.cfg.FormatLevel})
 	if err != nil {
 		panic(err) // unreachable: meta has only basic types
 	}
@@ -276,7 +282,7 @@ func (c *Cluster) updateMembers() {
 			continue
 		}
 		node := client.Node{ID: m.ID, API: m.API, Internal: m.Internal, TLS: m.TLS, Accounts: m.Accounts}
-		members = append(members, Member{node, n.Address(), time.UnixMilli(m.Started), m.Away})
+		members = append(members, Member{node, n.Address(), time.UnixMilli(m.Started), m.Away, max(m.Format, 1)})
 	}
 	slices.SortFunc(members, func(a, b Member) int {
 		if by := strings.Compare(a.ID, b.ID); by != 0 {

@@ -95,7 +95,7 @@ func (cfg *Config) self() client.Node {
 
 func (cfg *Config) cluster() cluster.Config {
 	return cluster.Config{
-		Self: cfg.self(), Bind: cfg.GossipAddr,
+		Self: cfg.self(), FormatLevel: ledger.FormatLevel, Bind: cfg.GossipAddr,
 		Advertise: cfg.GossipAdvertise, Join: cfg.Join,
 		Label: cfg.ClusterLabel, Key: cfg.GossipKey, SuspectFor: cfg.SuspectFor,
 	}

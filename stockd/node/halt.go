@@ -56,6 +56,9 @@ func (n *Node) LedgerHalt() *ledger.Halt { return n.loss.halt.Load() }
 // observeLedger acts on the result of a check for lost commits. If the ledger is no longer the one that memory was
 // loaded from, the node saves its in-memory sales as evidence and reloads everything.
 func (n *Node) observeLedger(s *ledger.Snapshot, server pgconn.Server) {
+	if level := int64(s.FormatLevel); level != n.formatLevel.Swap(level) {
+		wakeUp(n.membersStale)
+	}
 	last, next := n.loss.last, ledgerView{id: s.ID, generation: s.Generation, halted: s.Halted, server: server}
 	if last == next {
 		return

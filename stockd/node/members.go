@@ -15,7 +15,7 @@ func (n *Node) followMembers() {
 		select {
 		case <-n.gossip.Changed():
 			n.log.Info("cluster membership changed", "members", len(n.gossip.Members()))
-		case <-n.trustChanged:
+		case <-n.membersStale:
 		case <-n.ctx.Done():
 			return
 		}
@@ -24,7 +24,8 @@ func (n *Node) followMembers() {
 
 // updateMembers passes the live members to the core and the routing table. It excludes peers that cannot reach the
 // ledger, so that their partitions move as soon as their sessions expire. If this node cannot reach the ledger either,
-// it excludes no peer, so that all nodes regain their own partitions after an outage.
+// it excludes no peer, so that all nodes regain their own partitions after an outage. It always excludes peers
+// that cannot read the ledger's format, because the ledger denies them a session.
 func (n *Node) updateMembers() {
 	var ids []string
 	var alive []client.Node
@@ -34,7 +35,7 @@ func (n *Node) updateMembers() {
 			n.log.Error("another process uses this node's id; the two will compete for the same partitions",
 				"its_internal_address", m.Internal)
 		}
-		if m.Away && trusting && m.ID != n.self.ID {
+		if m.ID != n.self.ID && (m.Away && trusting || int64(m.FormatLevel) < n.formatLevel.Load()) {
 			continue
 		}
 		ids = append(ids, m.ID)
@@ -94,7 +95,7 @@ func (n *Node) followHealth() {
 			since, ever = time.Now(), true
 		}
 		if trusting := promising && time.Since(since) >= trustAfter; trusting != n.trusting.Swap(trusting) {
-			wakeUp(n.trustChanged)
+			wakeUp(n.membersStale)
 		}
 		if now := ever && !promising; now != away && !n.stopping.Load() {
 			away = now

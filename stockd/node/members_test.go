@@ -7,8 +7,11 @@ import (
 
 	"ticketrush/client"
 	"ticketrush/internal/testkit"
+	"ticketrush/ledger"
+	"ticketrush/stockd/cluster"
 	"ticketrush/stockd/owner"
 	"ticketrush/stockd/stock"
+	"ticketrush/test/freeport"
 )
 
 // A live node that cannot reach the ledger is excluded, so that its partitions move to nodes that can sell. It is
@@ -39,6 +42,30 @@ func TestMemberWithoutLedgerIsExcluded(t *testing.T) {
 	}
 	testkit.Until(t,
 		"the other nodes include n2 again", func() bool { return sees(g.nodes[0], 3)() && sees(g.nodes[1], 3)() })
+}
+
+// The ledger denies a session to a node that cannot read its format, so partitions assigned to it would have no owner.
+func TestMemberWithOldFormatIsExcluded(t *testing.T) {
+	t.Parallel()
+	g := newStableGang(t, database(t), 1)
+	current := g.nodes[0]
+	cfg := g.config("old", freeport.Addr(), freeport.Addr())
+	gossip := cfg.cluster()
+	gossip.FormatLevel = 0 // as in the last release
+	old, err := cluster.Start(gossip)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer old.Close()
+	testkit.Until(t, "gossip finds the old node", func() bool { return len(current.gossip.Members()) == 2 })
+	for _, step := range []struct{ level, members int }{{1, 2}, {ledger.FormatLevel, 1}} {
+		if _, err := current.Ledger().SQL().Exec(`UPDATE ledger.identity SET format_level = $1`, step.level); err != nil {
+			t.Fatal(err)
+		}
+		testkit.Until(t, "the members follow the format level", func() bool {
+			return current.formatLevel.Load() == int64(step.level) && len(current.routes.ids()) == step.members
+		})
+	}
 }
 
 // Between HandOff and Stop, a node owns nothing but still forwards commands and reads the ledger.

@@ -69,7 +69,8 @@ type Node struct {
 	halted       atomic.Bool
 	balanced     atomic.Bool   // whether the node has had its share of partitions at any time
 	trusting     atomic.Bool   // whether the session has been confirmed for trustAfter, so that peers' Away flags apply
-	trustChanged chan struct{} // signals a change of trusting
+	formatLevel  atomic.Int64  // of the ledger, as last read
+	membersStale chan struct{} // signals a change of trusting or formatLevel
 	ownersAt     atomic.Int64  // when the owners were last read, Unix ms
 
 	ctx     context.Context // cancelled when the node stops
@@ -104,7 +105,7 @@ func New(cfg Config, log *slog.Logger, reg prometheus.Registerer) (*Node, error)
 	n := &Node{
 		cfg: cfg, log: log.With("node", cfg.NodeID), self: cfg.self(), core: core,
 		inbox: make(chan message, 1024), sessions: make(chan owner.Effect, 16), claims: make(chan struct{}, claimPermits),
-		stopped: make(chan struct{}), trustChanged: make(chan struct{}, 1),
+		stopped: make(chan struct{}), membersStale: make(chan struct{}, 1),
 	}
 	if err := n.initMarks(); err != nil {
 		return nil, err

@@ -65,12 +65,13 @@ func TestLockedOrderDoesNotDelayOtherPayments(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer tx.Rollback()
-	if _, err := tx.ExecContext(t.Context(), "SELECT 1 FROM ledger.orders WHERE id = $1 FOR UPDATE", locked.ID); err != nil {
+	if _, err := tx.ExecContext(t.Context(), "SELECT 1 FROM ledger.orders WHERE id = $1 FOR UPDATE",
+		locked.ID); err != nil {
 		t.Fatal(err)
 	}
 	now := time.Now()
-	attempts, err := w.ledger.PaymentsBeginTogether(t.Context(), []uuid.UUID{locked.ID, free.ID, free.ID}, []int32{3, 3, 3},
-		[]time.Time{now, now, now}, []time.Time{now, now, now})
+	attempts, err := w.ledger.PaymentsBeginTogether(t.Context(), []uuid.UUID{locked.ID, free.ID, free.ID},
+		[]int32{3, 3, 3}, []time.Time{now, now, now}, []time.Time{now, now, now})
 	if err != nil || attempts[0] != 0 || attempts[1]+attempts[2] != 1 {
 		t.Errorf("attempts %v, %v; want none for the locked order and one for the other", attempts, err)
 	}

@@ -19,8 +19,8 @@ const (
 	mailStallMax = time.Minute
 )
 
-// Mails sells n orders at a node that mails the tickets, in turns with a node that sends no mail. It writes the ratio of
-// their rates, and how long the mails take during and after the rush. The mail server imposes no rate limit.
+// Mails sells n orders at a node that mails the tickets, in turns with a node that sends no mail. It writes the ratio
+// of their rates, and how long the mails take during and after the rush. The mail server imposes no rate limit.
 func Mails(ctx context.Context, o Options, n int, out io.Writer) (err error) {
 	if n < mailRounds || 2*(n+warmUpPurchases) > seatCount {
 		return fmt.Errorf("%d mails: want %d to %d", n, mailRounds, seatCount/2-warmUpPurchases)
