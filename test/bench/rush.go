@@ -47,8 +47,10 @@ func Rushes(ctx context.Context, o Options, fans int, out io.Writer) error {
 	}
 	defer func() { _ = os.RemoveAll(dir) }() // best effort
 	path := filepath.Join(dir, "Caddyfile")
-	// `stockd demo --rush` shortens passes in the same way.
-	if err := os.WriteFile(path, bytes.Replace(caddyfile, []byte("pass 10m"), []byte("pass 1m"), 1), 0o600); err != nil {
+	if o.Before == "" { // `stockd demo --rush` shortens passes in the same way; the last release's did not
+		caddyfile = bytes.Replace(caddyfile, []byte("pass 10m"), []byte("pass 1m"), 1)
+	}
+	if err := os.WriteFile(path, caddyfile, 0o600); err != nil {
 		return err
 	}
 	versions := [][2]string{{o.Stockd, o.Caddy}}
