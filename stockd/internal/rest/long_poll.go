@@ -26,7 +26,8 @@ func LongPoll(r *http.Request, o *ledger.Order) (time.Duration, error) {
 	seconds, err := strconv.ParseUint(values[0], 10, 16)
 	wait := time.Duration(seconds) * time.Second
 	if err != nil || len(values) > 1 || wait > waitMax {
-		return 0, problem.InvalidField("wait_s", fmt.Sprintf("Must be a whole number from 0 to %.0f.", waitMax.Seconds()))
+		return 0, problem.InvalidField("wait_s",
+			fmt.Sprintf("Must be one whole number from 0 to %.0f.", waitMax.Seconds()))
 	}
 	if o.State != order.Paying && o.State != order.Paid && o.State != order.Stuck {
 		return 0, nil

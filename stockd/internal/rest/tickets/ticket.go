@@ -146,7 +146,7 @@ func (s *Server) readTickets(r *http.Request) (_ *ledger.Order, doc TicketsDoc, 
 	include := r.URL.Query()["include"]
 	withSVG := slices.Equal(include, []string{"svg"})
 	if include != nil && !withSVG {
-		return nil, doc, problem.InvalidField("include", "Must be svg.")
+		return nil, doc, problem.InvalidField("include", "Must be svg, given once.")
 	}
 	at := "/v1/orders/" + rest.PrefixOrder + o.ID.String() + "/tickets"
 	doc = TicketsDoc{State: o.State.String(), Rules: rulesOf(ev, o.Rules), Page: at + ".html",
