@@ -23,11 +23,42 @@ const (
 // a random time, or just before the next flush that pins or sells a seat.
 func (w *World) planLoss() {
 	w.after(w.between(600*time.Millisecond, w.plan.chaos/2), func() {
-		if w.database.copyAtSale = !w.chance(4) && !w.plan.quietSplit; !w.database.copyAtSale {
+		if w.plan.hearsay {
+			w.loseUnseenCommits()
+		} else if w.database.copyAtSale = !w.chance(4) && !w.plan.quietSplit; !w.database.copyAtSale {
 			w.copyLedger()
 		}
 	})
 	w.after(operatorEvery, w.operate)
+}
+
+// loseUnseenCommits cuts one process from the database, so that it receives its peers' marks from before and after the
+// copy without checking any. The peers die when the copy is promoted.
+func (w *World) loseUnseenCommits() {
+	survivor := w.randomActiveProcess()
+	if survivor == nil {
+		return
+	}
+	survivor.dbCut = true
+	w.tracef(survivor.name, "is cut from the database")
+	w.after(marksEvery, func() {
+		l := w.loss.branch(w.ledger)
+		w.after(2*marksEvery, func() {
+			survivor.dbCut = false
+			for _, p := range w.alive() {
+				if p != survivor && !w.healed {
+					w.losePower(p)
+				}
+			}
+			w.promote(l)
+		})
+	})
+}
+
+func (w *World) losePower(p *process) {
+	w.tracef(p.name, "loses power")
+	p.exit()
+	w.after(w.between(20*time.Millisecond, 100*time.Millisecond), func() { w.bootIfDown(p.id) })
 }
 
 // beforeFlush takes the copy that planLoss has deferred, if the batch pins or sells a seat.
@@ -85,9 +116,7 @@ func (w *World) promote(l *Ledger) {
 	// that no witness of the lost commits remains.
 	if w.plan.asynchronous && w.seed%3 == 0 {
 		for _, p := range w.alive() {
-			w.tracef(p.name, "loses power")
-			p.exit()
-			w.after(w.between(20*time.Millisecond, 100*time.Millisecond), func() { w.bootIfDown(p.id) })
+			w.losePower(p)
 		}
 		return
 	}

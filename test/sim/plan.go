@@ -31,6 +31,8 @@ type plan struct {
 	// quietSplit means that the only fault is a second primary, which at first lacks no commit. The barrier then finds no
 	// loss, and only the nodes' reports of their servers keep both primaries from selling.
 	quietSplit bool
+	// hearsay means that the only surviving process knows of the lost commits from its peers' marks alone.
+	hearsay bool
 
 	slowNet, duplicates, impatient, eager                      bool
 	slowBank, lateBank, doubleBank, silentBank, refusesCapture bool
@@ -85,5 +87,6 @@ func newPlan(rng *rand.Rand, seed uint64) plan {
 	if p.quietSplit = p.loss == twoPrimaries && seed%3 == 0; p.quietSplit {
 		p.faults, p.slowNet = nil, false
 	}
+	p.hearsay = (p.loss == laggingStandby || p.loss == diskSnapshot) && !p.asynchronous && seed%4 == 2
 	return p
 }
