@@ -112,11 +112,15 @@ func TestRefundOfAnOrder(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	o, p := w.issuedOrder(3)
+	w.card.mu.Lock() // the provider does not respond yet, so that no worker completes the refund
+	resume := sync.OnceFunc(w.card.mu.Unlock)
+	defer resume()
 	w.refund(refundRequest(o))
 	if s := w.state(o.ID); s != order.Refunding || w.countValid(o) != 0 {
 		t.Errorf("the order is %s with %d valid tickets", s, w.countValid(o))
 	}
 	w.mustReconcile() // a refund in flight is not a discrepancy
+	resume()
 	w.runUntilState(o, order.Refunded)
 	w.until("the seats are free", func() bool { return w.countSeats(stock.Sold) == 0 })
 	if w.card.refunded() != p.Amount {
