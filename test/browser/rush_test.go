@@ -128,7 +128,8 @@ func startFan(t *testing.T, c rush.Config, edge string) (wait func()) {
 
 // recorder is a proxy that records one visitor's requests.
 type recorder struct {
-	url string
+	url  string
+	slow bool // the visitor waits in the queue, and its holds are delayed until it has renewed the pass
 
 	mu      sync.Mutex
 	pages   [][]string // each navigation, followed by the requests of that page
@@ -138,14 +139,14 @@ type recorder struct {
 
 var cachedForASecond = regexp.MustCompile(`\bmax-age=1\b`)
 
-// newRecorder starts a proxy for an edge. With awaitRenewal it delays holds until the visitor has renewed the pass.
-func newRecorder(t *testing.T, edge string, awaitRenewal bool) *recorder {
+// newRecorder starts a proxy for an edge.
+func newRecorder(t *testing.T, edge string, slow bool) *recorder {
 	t.Helper()
 	target, err := url.Parse(edge)
 	if err != nil {
 		t.Fatal(err)
 	}
-	rec, proxy := &recorder{changed: make(chan struct{})}, httputil.NewSingleHostReverseProxy(target)
+	rec, proxy := &recorder{slow: slow, changed: make(chan struct{})}, httputil.NewSingleHostReverseProxy(target)
 	proxy.ErrorHandler = func(w http.ResponseWriter, _ *http.Request, _ error) { w.WriteHeader(http.StatusBadGateway) }
 	proxy.ModifyResponse = func(r *http.Response) error {
 		if cachedForASecond.MatchString(r.Header.Get("Cache-Control")) {
@@ -154,7 +155,7 @@ func newRecorder(t *testing.T, edge string, awaitRenewal bool) *recorder {
 		return nil
 	}
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if awaitRenewal && strings.HasSuffix(r.URL.Path, "/holds") {
+		if slow && strings.HasSuffix(r.URL.Path, "/holds") {
 			rec.wait(r.Context(), "POST /.wr/v1/demo/renew", 1)
 		}
 		if !strings.HasPrefix(r.UserAgent(), "ticketrush-client/") { // not the rush's own checks
@@ -250,6 +251,10 @@ func (rec *recorder) transcript() string {
 		counts := map[string]int{}
 		for _, line := range page[1:] {
 			counts[line]++
+		}
+		if !rec.slow && strings.HasPrefix(page[0], "GET /buy/") {
+			// Without a queue, the waiting page polls only if it joined just before the frontier moved.
+			delete(counts, "GET /.wr/v1/demo/frontier +gzip")
 		}
 		for _, line := range slices.Sorted(maps.Keys(counts)) {
 			if polled.MatchString(line) {

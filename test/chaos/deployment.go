@@ -144,10 +144,7 @@ func migrateFrom(ctx context.Context, program, dsn string) error {
 // detected without it.
 func (d *deployment) nodeSettings(node int) map[string]string {
 	s := maps.Clone(settings)
-	switch {
-	case d.before[node]:
-		s["writes_per_second"] = "" // unknown to the previous version
-	case !d.needs.lossy():
+	if !d.before[node] && !d.needs.lossy() {
 		s["state_file"] = strconv.Quote(filepath.Join(d.dir, fmt.Sprintf("node-%d.state", node+1)))
 	}
 	return s
