@@ -45,8 +45,11 @@ func (e *ConstraintError) Error() string {
 	return fmt.Sprintf("the ledger rejected the batch (%s %s): %s", e.Code, e.Constraint, e.Message)
 }
 
-// haltedState is the SQLSTATE of ledger.raise_halted.
-const haltedState = "55H01"
+// The SQLSTATEs of ledger.raise_halted and ledger.require_format.
+const (
+	haltedState = "55H01"
+	formatState = "55F01"
+)
 
 // errorMapper wraps a db.DBTX and translates driver errors into this package's errors.
 type errorMapper struct{ db.DBTX }
@@ -100,6 +103,9 @@ func translateError(err error) error {
 		}
 		if p.Code == haltedState {
 			return fmt.Errorf("%w. %s", ErrHalted, HaltRemedy)
+		}
+		if p.Code == formatState {
+			return ErrNotFinalized
 		}
 		switch p.Code.Class() {
 		case "08", "57", "53", "55", "40": // connection, operator intervention, resources, lock timeout, deadlock

@@ -17,6 +17,9 @@ const FormatLevel = 2
 // ErrOldNodes means that Finalize found a live session of a node that cannot read FormatLevel.
 var ErrOldNodes = errors.New("nodes of an older version are running")
 
+// ErrNotFinalized means that a feature is unavailable until Finalize has excluded older nodes.
+var ErrNotFinalized = errors.New("this feature needs a finished upgrade: run `stockd migrate --finalize`")
+
 // Format describes a ledger's storage format.
 type Format struct {
 	Level    int

@@ -38,9 +38,10 @@ func (l *DB) OrderRead(ctx context.Context, id uuid.UUID, withTickets bool) (Ord
 		ID: id, Event: r.Event, Segment: r.Segment, Part: r.Part, Hold: r.Hold, State: steps.State(r.State), Ver: r.Ver,
 		Attempt: r.Attempt, Buyer: r.BuyerRef, Total: r.Total, Currency: r.Currency, HoldUntil: r.Deadline,
 		PayingUntil: r.PayingUntil.Time, CreatedAt: r.CreatedAt, HoldMaxUntil: r.MaxExpiresAt, UpdatedAt: r.UpdatedAt,
+		Reference: r.Reference, Metadata: r.Metadata.RawMessage,
 	}}
 	err = json.Unmarshal(r.Lines, &o.Lines)
-	if o.Attempt > 0 {
+	if string(r.Payments) != "[]" {
 		err = errors.Join(err, json.Unmarshal(r.Payments, &o.Payments))
 	}
 	if withTickets {

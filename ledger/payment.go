@@ -27,19 +27,10 @@ func (l *DB) PaymentBegin(ctx context.Context, order uuid.UUID, maxAttempts int3
 	if err != nil {
 		return 0, err
 	}
-	switch n {
-	case -1:
+	if n == -1 {
 		return 0, ErrNotFound
-	case -2:
-		return 0, steps.ErrBusy
-	case -3:
-		return 0, steps.ErrAttempts
-	case -4:
-		return 0, steps.Illegal(steps.Expired, steps.EventPayStart) // the hold's owner is about to expire the order
-	case -5:
-		return 0, steps.ErrEventCancelled
 	}
-	return n, nil
+	return max(n, 0), steps.BeginError(n)
 }
 
 // PaymentInsert stores a payment that was created at its provider.

@@ -6,6 +6,7 @@
 -- name: OrdersRead :many
 SELECT w.n::int AS n, o.event, o.hold, o.state, o.ver, o.attempt, o.buyer_ref, o.total, o.currency, o.paying_until,
     o.created_at, o.updated_at, h.segment, h.part, h.deadline, h.max_expires_at,
+    coalesce(o.reference, '')::text AS reference, o.metadata,
     (o.state = ledger.order_state('paying') AND EXISTS (SELECT 1 FROM ledger.late_payments x
         WHERE x.order_id = w.id AND x.attempt = o.attempt OFFSET 0))::boolean AS late,
     array_to_json(ARRAY(SELECT r FROM (
@@ -19,14 +20,16 @@ SELECT w.n::int AS n, o.event, o.hold, o.state, o.ver, o.attempt, o.buyer_ref, o
          WHERE l.order_id = w.id ORDER BY l.seat) r))::json AS lines,
     array_to_json(ARRAY(SELECT r FROM (
         SELECT p.id, p.order_id AS "OrderID", p.attempt, p.provider, p.provider_ref AS "ProviderRef",
-               p.pay_url AS "PayUrl", p.key, p.amount, p.currency, p.state, p.placed, p.captured, p.refunded
-          FROM ledger.payments p WHERE o.attempt > 0 AND p.order_id = w.id
+               p.pay_url AS "PayUrl", p.key, p.amount, p.currency, p.state, p.placed, p.captured, p.refunded,
+               p.external
+          FROM ledger.payments p
+         WHERE (o.attempt > 0 OR o.state <> ledger.order_state('pending_payment')) AND p.order_id = w.id
          ORDER BY p.attempt, p.created_at) r))::json AS payments,
     (CASE WHEN w.with_tickets THEN ledger.order_tickets(w.id, o.event) ELSE 'null' END)::json AS tickets
   FROM (SELECT unnest(@ids::uuid[]) AS id, unnest(@with_tickets::boolean[]) AS with_tickets,
                generate_series(1, cardinality(@ids::uuid[])) AS n) w,
        LATERAL (SELECT x.event, x.hold, x.state, x.ver, x.attempt, x.buyer_ref, x.total, x.currency, x.paying_until,
-           x.created_at, x.updated_at FROM ledger.orders x WHERE x.id = w.id OFFSET 0) o,
+           x.created_at, x.updated_at, x.reference, x.metadata FROM ledger.orders x WHERE x.id = w.id OFFSET 0) o,
        LATERAL (SELECT x.segment, x.part, x.deadline, x.max_expires_at FROM ledger.holds x
            WHERE x.id = o.hold OFFSET 0) h;
 

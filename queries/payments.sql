@@ -9,8 +9,8 @@ SELECT unnest(@ids::uuid[]), unnest(@orders::uuid[]), unnest(@attempts::int[]), 
     ON CONFLICT (order_id, attempt, provider) DO NOTHING;
 
 -- name: PaymentByRef :one
-SELECT id, order_id, attempt, provider, provider_ref, pay_url, key, amount, currency, state, placed, captured, refunded
-    FROM ledger.payments
+SELECT id, order_id, attempt, provider, provider_ref, pay_url, key, amount, currency, state, placed, captured, refunded,
+    external FROM ledger.payments
  WHERE provider = sqlc.arg(provider) AND provider_ref = sqlc.arg(provider_ref);
 
 -- Sets a payment's state, unless it is already final.

@@ -57,8 +57,11 @@ SELECT o.id, e.starts_at, EXISTS (SELECT 1 FROM ledger.ticket_chain(t.id) c JOIN
 SELECT id FROM ledger.tickets WHERE owner_ref = sqlc.arg(owner) AND owner_ref <> '' ORDER BY issued_at, id;
 
 -- name: OrderForget :execrows
-UPDATE ledger.orders SET client_ip = NULL, buyer_ref = ''
-    WHERE id = sqlc.arg(id) AND (client_ip IS NOT NULL OR buyer_ref <> '');
+WITH hold AS (
+    UPDATE ledger.holds h SET metadata = NULL FROM ledger.orders o
+     WHERE o.id = sqlc.arg(id) AND h.id = o.hold AND h.metadata IS NOT NULL)
+UPDATE ledger.orders x SET client_ip = NULL, buyer_ref = '', metadata = NULL
+    WHERE x.id = sqlc.arg(id) AND (x.client_ip IS NOT NULL OR x.buyer_ref <> '' OR x.metadata IS NOT NULL);
 
 -- Skips transferred tickets, which belong to their recipients.
 -- name: OwnersForget :execrows

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/google/uuid"
+	"github.com/sqlc-dev/pqtype"
 	"ticketrush/stockd/stock"
 )
 
@@ -52,6 +53,10 @@ type LedgerHold struct {
 	RequestFingerprint uuid.NullUUID
 	Units              []int64
 	UnitTypes          []int32
+	Reference          sql.NullString
+	Metadata           pqtype.NullRawMessage
+	EndedSeats         []int64
+	EndedTypes         []int32
 }
 
 type LedgerLatePayment struct {

@@ -127,6 +127,7 @@ SELECT p.id, p.order_id, p.state, p.currency, p.amount FROM ledger.payments p
    AND NOT EXISTS (SELECT 1 FROM ledger.outbox x WHERE x.dedup = 'void:' || p.id::text AND x.dead_at IS NULL)
    AND NOT EXISTS (SELECT 1 FROM ledger.late_payments l
        WHERE l.payment = p.id AND l.state IN ('looking', 'offered', 'accepted'))
+   AND NOT (p.external AND EXISTS (SELECT 1 FROM ledger.refunds r WHERE r.payment = p.id))
    AND NOT EXISTS (SELECT 1 FROM ledger.refunds r JOIN ledger.outbox x ON x.dedup = 'refund:' || r.id::text
        WHERE r.payment = p.id AND (x.dead_at IS NULL OR x.dead_at = r.rejected_at)) ORDER BY 1
 `
@@ -344,7 +345,8 @@ SELECT r.id, r.order_id, r.state, r.currency, r.amount, coalesce(l.total, 0)::bi
    AND ((r.lines AND coalesce(l.total, -1) <> r.amount)
      OR (r.state <> 'sent' AND NOT EXISTS (SELECT 1 FROM ledger.outbox x
          WHERE x.dedup = 'refund:' || r.id::text AND x.done_at IS NULL
-           AND (x.dead_at IS NULL OR x.dead_at = r.rejected_at)))
+           AND (x.dead_at IS NULL OR x.dead_at = r.rejected_at))
+         AND NOT (SELECT y.external FROM ledger.payments y WHERE y.id = r.payment))
      OR (r.lines AND r.state = 'decided' AND o.state <> ledger.order_state('refunding'))
      OR (o.state = ledger.order_state('refunding') AND NOT EXISTS (SELECT 1 FROM ledger.refunds x
          WHERE x.order_id = o.id AND x.lines AND x.state <> 'sent'))

@@ -31,8 +31,8 @@ func (q *Queries) OrphanRefunded(ctx context.Context, provider string, ref strin
 }
 
 const PaymentByRef = `-- name: PaymentByRef :one
-SELECT id, order_id, attempt, provider, provider_ref, pay_url, key, amount, currency, state, placed, captured, refunded
-    FROM ledger.payments
+SELECT id, order_id, attempt, provider, provider_ref, pay_url, key, amount, currency, state, placed, captured, refunded,
+    external FROM ledger.payments
  WHERE provider = $1 AND provider_ref = $2
 `
 
@@ -50,6 +50,7 @@ type PaymentByRefRow struct {
 	Placed      bool
 	Captured    int64
 	Refunded    int64
+	External    bool
 }
 
 func (q *Queries) PaymentByRef(ctx context.Context, provider string, providerRef string) (PaymentByRefRow, error) {
@@ -69,6 +70,7 @@ func (q *Queries) PaymentByRef(ctx context.Context, provider string, providerRef
 		&i.Placed,
 		&i.Captured,
 		&i.Refunded,
+		&i.External,
 	)
 	return i, err
 }

@@ -239,8 +239,11 @@ func (q *Queries) MailsErase(ctx context.Context, orderID uuid.UUID) (int64, err
 }
 
 const OrderForget = `-- name: OrderForget :execrows
-UPDATE ledger.orders SET client_ip = NULL, buyer_ref = ''
-    WHERE id = $1 AND (client_ip IS NOT NULL OR buyer_ref <> '')
+WITH hold AS (
+    UPDATE ledger.holds h SET metadata = NULL FROM ledger.orders o
+     WHERE o.id = $1 AND h.id = o.hold AND h.metadata IS NOT NULL)
+UPDATE ledger.orders x SET client_ip = NULL, buyer_ref = '', metadata = NULL
+    WHERE x.id = $1 AND (x.client_ip IS NOT NULL OR x.buyer_ref <> '' OR x.metadata IS NOT NULL)
 `
 
 func (q *Queries) OrderForget(ctx context.Context, id uuid.UUID) (int64, error) {

@@ -57,7 +57,7 @@ func (q *Queries) GrantsUntaken(ctx context.Context, maxRows int32) ([]GrantsUnt
 }
 
 const HoldGet = `-- name: HoldGet :one
-SELECT h.id, h.event, h.segment, h.part, h.state, h.try, h.legs, h.decided_at, h.generation, h.quantity, h.quota_dims, h.quota_keys, h.quota_limits, h.quota_seats, h.deadline, h.max_expires_at, h.remaining_ms, h.order_id, h.attempt, h.request_scope, h.request_key, h.request_fingerprint, h.units, h.unit_types FROM ledger.holds h WHERE h.id = $1
+SELECT h.id, h.event, h.segment, h.part, h.state, h.try, h.legs, h.decided_at, h.generation, h.quantity, h.quota_dims, h.quota_keys, h.quota_limits, h.quota_seats, h.deadline, h.max_expires_at, h.remaining_ms, h.order_id, h.attempt, h.request_scope, h.request_key, h.request_fingerprint, h.units, h.unit_types, h.reference, h.metadata, h.ended_seats, h.ended_types FROM ledger.holds h WHERE h.id = $1
 `
 
 type HoldGetRow struct {
@@ -92,12 +92,16 @@ func (q *Queries) HoldGet(ctx context.Context, id uuid.UUID) (HoldGetRow, error)
 		&i.LedgerHold.RequestFingerprint,
 		pq.Array(&i.LedgerHold.Units),
 		pq.Array(&i.LedgerHold.UnitTypes),
+		&i.LedgerHold.Reference,
+		&i.LedgerHold.Metadata,
+		pq.Array(&i.LedgerHold.EndedSeats),
+		pq.Array(&i.LedgerHold.EndedTypes),
 	)
 	return i, err
 }
 
 const HoldsOfLegs = `-- name: HoldsOfLegs :many
-SELECT h.id, h.event, h.segment, h.part, h.state, h.try, h.legs, h.decided_at, h.generation, h.quantity, h.quota_dims, h.quota_keys, h.quota_limits, h.quota_seats, h.deadline, h.max_expires_at, h.remaining_ms, h.order_id, h.attempt, h.request_scope, h.request_key, h.request_fingerprint, h.units, h.unit_types FROM ledger.holds h WHERE h.id = ANY($1::uuid[]) AND h.segment = 0 ORDER BY h.id
+SELECT h.id, h.event, h.segment, h.part, h.state, h.try, h.legs, h.decided_at, h.generation, h.quantity, h.quota_dims, h.quota_keys, h.quota_limits, h.quota_seats, h.deadline, h.max_expires_at, h.remaining_ms, h.order_id, h.attempt, h.request_scope, h.request_key, h.request_fingerprint, h.units, h.unit_types, h.reference, h.metadata, h.ended_seats, h.ended_types FROM ledger.holds h WHERE h.id = ANY($1::uuid[]) AND h.segment = 0 ORDER BY h.id
 `
 
 type HoldsOfLegsRow struct {
@@ -139,6 +143,10 @@ func (q *Queries) HoldsOfLegs(ctx context.Context, ids []uuid.UUID) ([]HoldsOfLe
 			&i.LedgerHold.RequestFingerprint,
 			pq.Array(&i.LedgerHold.Units),
 			pq.Array(&i.LedgerHold.UnitTypes),
+			&i.LedgerHold.Reference,
+			&i.LedgerHold.Metadata,
+			pq.Array(&i.LedgerHold.EndedSeats),
+			pq.Array(&i.LedgerHold.EndedTypes),
 		); err != nil {
 			return nil, err
 		}
@@ -154,7 +162,7 @@ func (q *Queries) HoldsOfLegs(ctx context.Context, ids []uuid.UUID) ([]HoldsOfLe
 }
 
 const HoldsOfSales = `-- name: HoldsOfSales :many
-SELECT h.id, h.event, h.segment, h.part, h.state, h.try, h.legs, h.decided_at, h.generation, h.quantity, h.quota_dims, h.quota_keys, h.quota_limits, h.quota_seats, h.deadline, h.max_expires_at, h.remaining_ms, h.order_id, h.attempt, h.request_scope, h.request_key, h.request_fingerprint, h.units, h.unit_types FROM ledger.holds h WHERE h.id = ANY($1::uuid[])
+SELECT h.id, h.event, h.segment, h.part, h.state, h.try, h.legs, h.decided_at, h.generation, h.quantity, h.quota_dims, h.quota_keys, h.quota_limits, h.quota_seats, h.deadline, h.max_expires_at, h.remaining_ms, h.order_id, h.attempt, h.request_scope, h.request_key, h.request_fingerprint, h.units, h.unit_types, h.reference, h.metadata, h.ended_seats, h.ended_types FROM ledger.holds h WHERE h.id = ANY($1::uuid[])
     AND (h.state = ledger.hold_state('ended') OR h.segment = 0)
     ORDER BY h.id
 `
@@ -199,6 +207,10 @@ func (q *Queries) HoldsOfSales(ctx context.Context, ids []uuid.UUID) ([]HoldsOfS
 			&i.LedgerHold.RequestFingerprint,
 			pq.Array(&i.LedgerHold.Units),
 			pq.Array(&i.LedgerHold.UnitTypes),
+			&i.LedgerHold.Reference,
+			&i.LedgerHold.Metadata,
+			pq.Array(&i.LedgerHold.EndedSeats),
+			pq.Array(&i.LedgerHold.EndedTypes),
 		); err != nil {
 			return nil, err
 		}
@@ -214,7 +226,7 @@ func (q *Queries) HoldsOfSales(ctx context.Context, ids []uuid.UUID) ([]HoldsOfS
 }
 
 const HoldsOfSegments = `-- name: HoldsOfSegments :many
-SELECT h.id, h.event, h.segment, h.part, h.state, h.try, h.legs, h.decided_at, h.generation, h.quantity, h.quota_dims, h.quota_keys, h.quota_limits, h.quota_seats, h.deadline, h.max_expires_at, h.remaining_ms, h.order_id, h.attempt, h.request_scope, h.request_key, h.request_fingerprint, h.units, h.unit_types
+SELECT h.id, h.event, h.segment, h.part, h.state, h.try, h.legs, h.decided_at, h.generation, h.quantity, h.quota_dims, h.quota_keys, h.quota_limits, h.quota_seats, h.deadline, h.max_expires_at, h.remaining_ms, h.order_id, h.attempt, h.request_scope, h.request_key, h.request_fingerprint, h.units, h.unit_types, h.reference, h.metadata, h.ended_seats, h.ended_types
   FROM (SELECT unnest($1::int[]) AS event, unnest($2::int[]) AS segment, unnest($3::int[]) AS part) w
   JOIN ledger.holds h ON h.part = w.part AND h.event = w.event AND h.segment = w.segment
  WHERE h.state IN (ledger.hold_state('trying'), ledger.hold_state('held')) ORDER BY h.id
@@ -258,6 +270,10 @@ func (q *Queries) HoldsOfSegments(ctx context.Context, events []int32, segments 
 			&i.LedgerHold.RequestFingerprint,
 			pq.Array(&i.LedgerHold.Units),
 			pq.Array(&i.LedgerHold.UnitTypes),
+			&i.LedgerHold.Reference,
+			&i.LedgerHold.Metadata,
+			pq.Array(&i.LedgerHold.EndedSeats),
+			pq.Array(&i.LedgerHold.EndedTypes),
 		); err != nil {
 			return nil, err
 		}

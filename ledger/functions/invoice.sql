@@ -14,7 +14,8 @@ DECLARE
     r record;
 BEGIN
     SELECT x.id, x.event, x.currency INTO o FROM ledger.orders x WHERE x.id = p_order FOR NO KEY UPDATE;
-    IF NOT FOUND OR NOT EXISTS (SELECT 1 FROM ledger.tickets t WHERE t.order_id = p_order) THEN RETURN 0; END IF;
+    IF NOT FOUND OR NOT EXISTS (SELECT 1 FROM ledger.tickets t WHERE t.order_id = p_order)
+        OR NOT ledger.order_gets(p_order, 'invoice') THEN RETURN 0; END IF;
     FOR r IN SELECT NULL::uuid AS refund, 'invoice' AS kind, sum(l.face + l.fee)::bigint AS net,
         sum(l.tax)::bigint AS tax FROM ledger.order_lines l WHERE l.order_id = p_order
              UNION ALL
@@ -83,7 +84,7 @@ BEGIN
                 AND NOT EXISTS (SELECT 1 FROM ledger.invoices i
                     WHERE i.order_id = d.order_id AND i.refund = d.id OFFSET 0) ORDER BY 1 LIMIT p_count)) x
          ORDER BY 1 LIMIT p_count);
-    FOR v_id IN SELECT o.id FROM ledger.orders o WHERE o.id = ANY (v_ids)
+    FOR v_id IN SELECT o.id FROM ledger.orders o WHERE o.id = ANY (v_ids) AND ledger.order_gets(o.id, 'invoice')
         ORDER BY o.id FOR NO KEY UPDATE SKIP LOCKED LOOP
         made := made + ledger.invoices_make(v_id, p_now);
     END LOOP;

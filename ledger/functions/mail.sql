@@ -11,7 +11,8 @@ BEGIN
     IF NOT ledger.mail_on() THEN RETURN; END IF;
     INSERT INTO ledger.mails(order_id, due_at)
         SELECT u.id, now() + p_delay FROM unnest(p_orders) u(id),
-               LATERAL (SELECT 1 FROM ledger.contacts c WHERE c.order_id = u.id AND c.addressed OFFSET 0) c;
+               LATERAL (SELECT 1 FROM ledger.contacts c WHERE c.order_id = u.id AND c.addressed OFFSET 0) c
+         WHERE ledger.order_gets(u.id, 'mail');
 END $$;
 
 -- Drops the unsent mails with an order's tickets, before a newer one is queued.
@@ -22,7 +23,7 @@ $$;
 
 -- Queues an order's tickets for resending. Each kind of requester (p_asker) is limited to p_order_max mails per order
 -- in p_within, and to p_mailbox_max per address and day. Returns 0 queued, -1 already queued under this ID, -2 no
--- address, -3 no valid ticket, or the number of seconds until the limits allow a retry.
+-- address, -3 no valid ticket, -4 the order gets no mail, or the number of seconds until the limits allow a retry.
 CREATE OR REPLACE FUNCTION ledger.mail_again(p_id uuid, p_order uuid, p_asker text, p_order_max int, p_within interval,
     p_mailbox_max int) RETURNS int LANGUAGE plpgsql AS $$
 DECLARE
@@ -33,6 +34,7 @@ BEGIN
     SELECT o.buyer_ref, o.event INTO v_mailbox, v_event FROM ledger.orders o WHERE o.id = p_order FOR NO KEY UPDATE;
     IF EXISTS (SELECT 1 FROM ledger.mails m WHERE m.id = p_id) THEN RETURN -1; END IF;
     PERFORM ledger.reject_if_halted();
+    IF NOT ledger.order_gets(p_order, 'mail') THEN RETURN -4; END IF;
     IF NOT EXISTS (SELECT 1 FROM ledger.contacts c WHERE c.order_id = p_order AND c.addressed) THEN RETURN -2; END IF;
     IF NOT EXISTS (SELECT 1 FROM (SELECT x.voided_at FROM ledger.tickets x WHERE x.order_id = p_order OFFSET 0) t
                     WHERE t.voided_at IS NULL)
@@ -66,7 +68,7 @@ BEGIN
         SELECT u.id, n.id, n.at FROM unnest(v_ids) u(id),
                LATERAL (SELECT x.state, x.created_at FROM ledger.orders x WHERE x.id = u.id OFFSET 0) o,
                LATERAL (SELECT 1 FROM ledger.contacts c WHERE c.order_id = u.id AND c.addressed OFFSET 0) c
-         WHERE o.created_at <= n.at
+         WHERE o.created_at <= n.at AND ledger.order_gets(u.id, 'mail')
            AND (ledger.order_has_seats(o.state)
                 AND EXISTS (SELECT 1 FROM ledger.order_lines l WHERE l.order_id = u.id AND l.refund IS NULL OFFSET 0)
                 OR EXISTS (SELECT 1 FROM ledger.refunds r WHERE r.order_id = u.id AND r.mass IS NOT NULL OFFSET 0));

@@ -9,7 +9,8 @@ BEGIN
                ARRAY(SELECT y FROM (SELECT l.seat, l.type FROM ledger.order_lines l WHERE l.order_id = w.id
                    ORDER BY l.seat) y) AS lines,
                ARRAY(SELECT y FROM (SELECT p.id, p.order_id AS "OrderID", p.provider, p.provider_ref AS "ProviderRef",
-                   p.amount, p.placed FROM ledger.payments p WHERE p.order_id = w.id AND p.placed) y) AS payments
+                   p.amount, p.placed, p.external FROM ledger.payments p
+                   WHERE p.order_id = w.id AND p.placed) y) AS payments
           FROM unnest(p_orders) w(id),
                LATERAL (SELECT x.event, x.hold, x.state, x.attempt FROM ledger.orders x WHERE x.id = w.id OFFSET 0) o,
                LATERAL (SELECT x.segment FROM ledger.holds x WHERE x.id = o.hold OFFSET 0) h,

@@ -30,7 +30,8 @@ BEGIN
         THEN RETURN false; END IF;
     PERFORM ledger.call_back('void:' || y.id, 'void',
         jsonb_build_object('provider', y.provider, 'ref', y.provider_ref, 'payment', y.id), p_now)
-       FROM ledger.payments y WHERE y.order_id = p_order AND y.attempt = p_attempt AND y.state = 'created';
+       FROM ledger.payments y WHERE y.order_id = p_order AND y.attempt = p_attempt AND y.state = 'created'
+        AND NOT y.external;
     RETURN true;
 END $$;
 

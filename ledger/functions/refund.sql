@@ -1,12 +1,22 @@
 -- Refunds.
 
--- Enqueues the provider call that sends a refund.
-CREATE OR REPLACE FUNCTION ledger.call_refund(p_refund uuid, p_due timestamptz) RETURNS void LANGUAGE sql AS $$
-    SELECT ledger.call_back('refund:' || r.id, 'refund',
-        jsonb_build_object('provider', y.provider, 'ref', y.provider_ref, 'payment', y.id, 'refund', r.id, 'key', r.key,
-        'amount', r.amount - r.elsewhere, 'currency', r.currency), p_due)
-      FROM ledger.refunds r JOIN ledger.payments y ON y.id = r.payment WHERE r.id = p_refund
-$$;
+-- Enqueues the provider call that sends a refund. The shop sends the refund of an external payment, which it has
+-- captured even if the order was not issued.
+CREATE OR REPLACE FUNCTION ledger.call_refund(p_refund uuid, p_due timestamptz) RETURNS void LANGUAGE plpgsql AS $$
+DECLARE
+    r ledger.refunds;
+    y ledger.payments;
+BEGIN
+    SELECT x.* INTO r FROM ledger.refunds x WHERE x.id = p_refund;
+    SELECT x.* INTO y FROM ledger.payments x WHERE x.id = r.payment;
+    IF NOT y.external THEN
+        PERFORM ledger.call_back('refund:' || r.id, 'refund',
+            jsonb_build_object('provider', y.provider, 'ref', y.provider_ref, 'payment', y.id, 'refund', r.id,
+            'key', r.key, 'amount', r.amount - r.elsewhere, 'currency', r.currency), p_due);
+    ELSIF y.placed THEN
+        PERFORM ledger.capture_note(y.id, 'the shop owes its refund', ledger.open_day(), p_due);
+    END IF;
+END $$;
 
 -- Ends order lines on behalf of a refund or dispute (p_by): it voids their tickets and enqueues a job that frees their
 -- seats.

@@ -46,8 +46,12 @@ END $$;
 
 -- Locks the outbox job of an unsent refund, so that no node leases it. Returns false if a request may be in flight,
 -- that is, unless the job is abandoned or awaits its first attempt after a failure. The caller has locked the order.
+-- The refund of an external payment has no job.
 CREATE OR REPLACE FUNCTION ledger.refund_lock_call(p_refund uuid) RETURNS boolean LANGUAGE plpgsql AS $$
 BEGIN
+    IF EXISTS (SELECT 1 FROM ledger.v_refunds_unpaid u WHERE u.id = p_refund AND u.status = 'external') THEN
+        RETURN true;
+    END IF;
     PERFORM 1 FROM ledger.outbox x, ledger.refunds r WHERE r.id = p_refund AND x.dedup = 'refund:' || p_refund
         AND r.state <> 'sent' AND (x.dead_at IS NOT NULL OR r.state = 'failed' AND x.attempts = 0) FOR UPDATE OF x;
     RETURN FOUND;

@@ -145,6 +145,19 @@ BEGIN
     RETURN v_out;
 END $$;
 
+-- Adds the seats of freed legs to the row of their hold, if it has ended without an order. flush_legs has locked it.
+CREATE OR REPLACE FUNCTION ledger.flush_ended_legs(v_out smallint[], o_kind smallint[], o_hold uuid[],
+    o_generation int[], s_op int[], s_seat bigint[], s_type smallint[]) RETURNS void LANGUAGE plpgsql AS $$
+BEGIN
+    UPDATE ledger.holds h SET ended_seats = h.ended_seats || f.seats, ended_types = h.ended_types || f.types
+      FROM (SELECT o_hold[s.op] AS hold, o_generation[s.op] AS try, array_agg(s.seat) AS seats,
+                   array_agg(s.type::int) AS types
+              FROM unnest(s_op, s_seat, s_type) s(op, seat, type)
+             WHERE o_kind[s.op] = ledger.kind('unleg') AND v_out[s.op] = 0 GROUP BY 1, 2) f
+     WHERE h.id = ANY (ARRAY[f.hold]) AND h.try = f.try AND h.state + 0 = ledger.hold_state('ended')
+       AND h.order_id IS NULL;
+END $$;
+
 -- Checks the p_asked pin, unpin, sell and refund operations against their orders. SKIP LOCKED never waits, so this step
 -- need not follow the lock order.
 CREATE OR REPLACE FUNCTION ledger.flush_orders(v_out smallint[], o_kind smallint[], o_order uuid[], o_attempt int[],
@@ -564,11 +577,18 @@ BEGIN
                units = CASE WHEN o.kind <> ledger.kind('pin') THEN h.units END,
                unit_types = CASE WHEN o.kind <> ledger.kind('pin') THEN h.unit_types END,
                state = CASE WHEN o.kind IN (ledger.kind('extend'), ledger.kind('order'), ledger.kind('pin'))
-                   THEN h.state ELSE ledger.hold_state('ended') END
+                   THEN h.state ELSE ledger.hold_state('ended') END,
+               ended_seats = CASE WHEN o.kind IN (ledger.kind('release'), ledger.kind('expire')) AND h.order_id IS NULL
+                   THEN s_seat[width_bucket(o.i::int - 1, s_op) + 1:width_bucket(o.i::int, s_op)] END,
+               ended_types = CASE WHEN o.kind IN (ledger.kind('release'), ledger.kind('expire')) AND h.order_id IS NULL
+                   THEN s_type[width_bucket(o.i::int - 1, s_op) + 1:width_bucket(o.i::int, s_op)] END
           FROM unnest(o_kind) WITH ORDINALITY o(kind, i)
          WHERE v_out[o.i] = 0 AND h.id = ANY (ARRAY[o_hold[o.i]]) AND h.segment > 0
            AND (o.kind IN (ledger.kind('extend'), ledger.kind('order'), ledger.kind('pin'), ledger.kind('release'),
                ledger.kind('expire'), ledger.kind('sell')) OR o.kind = ledger.kind('unpin') AND o_free[o.i]);
+    END IF;
+    IF p_n[ledger.kind('unleg')] > 0 THEN
+        PERFORM ledger.flush_ended_legs(v_out, o_kind, o_hold, o_generation, s_op, s_seat, s_type);
     END IF;
 
     -- Apply capacity transfers and allocation moves, update the segment counters, and check "sold out" against them.
@@ -692,11 +712,11 @@ BEGIN
               FROM unnest(l_op, l_seat, l_type, l_face, l_fee, l_tax) l(op, seat, type, face, fee, tax)
              WHERE v_out[l.op] = 0;
         INSERT INTO ledger.orders(id, event, hold, state, ver, buyer_ref, total, currency, hold_until, client_ip,
-            created_at, updated_at)
+            created_at, updated_at, reference, metadata)
             SELECT o_order[n.op], o_event[n.op], o_hold[n.op], ledger.order_state('pending_payment'), 1, n.buyer,
                    (SELECT sum(l.face + l.fee + l.tax) FROM unnest(l_op, l_face, l_fee, l_tax) l(op, face, fee, tax)
                        WHERE l.op = n.op),
-                   n.currency, h.deadline, nullif(n.ip, '')::inet, p_now, p_now
+                   n.currency, h.deadline, nullif(n.ip, '')::inet, p_now, p_now, h.reference, h.metadata
               FROM unnest(n_op, n_buyer, n_currency, n_ip) n(op, buyer, currency, ip)
               JOIN ledger.holds h ON h.id = o_hold[n.op] WHERE v_out[n.op] = 0;
     END IF;

@@ -312,10 +312,10 @@ BEGIN
         SELECT p_order, l.seat, l.type, l.face, l.fee, l.tax
             FROM unnest(l_seat, l_type, l_face, l_fee, l_tax) l(seat, type, face, fee, tax);
     INSERT INTO ledger.orders(id, event, hold, state, ver, buyer_ref, total, currency, hold_until, client_ip,
-        created_at, updated_at)
+        created_at, updated_at, reference, metadata)
         SELECT p_order, h.event, p_id, ledger.order_state('pending_payment'), 1, p_buyer,
             sum(l.face + l.fee + l.tax), p_currency, h.deadline,
-            nullif(p_ip, '')::inet, p_now, p_now
+            nullif(p_ip, '')::inet, p_now, p_now, h.reference, h.metadata
           FROM unnest(l_face, l_fee, l_tax) l(face, fee, tax);
     UPDATE ledger.holds SET order_id = p_order WHERE id = p_id;
     RETURN 0;

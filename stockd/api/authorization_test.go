@@ -66,6 +66,8 @@ GET    /v1/holds/{id}                              403    403   yes    yes yes  
 PATCH  /v1/holds/{id}                              403    403   yes    yes yes       yes        403     403  403  403     yes  404   401   401
 DELETE /v1/holds/{id}                              403    403   yes    yes yes       yes        403     403  403  403     yes  404   401   401
 POST   /v1/holds/{id}/order                        403    403   yes    yes yes       yes        403     403  403  403     yes  404   401   401
+POST   /v1/holds/{id}/payments                     401    401   401    yes yes       yes        403     403  403  403     yes  404   401   401
+POST   /v1/payment-outcomes                        401    401   401    yes yes       yes        403     yes  403  403     yes  yes   401   401
 GET    /v1/orders                                  yes    yes   yes    yes yes       yes        yes     yes  yes  yes     yes  yes   yes   yes
 POST   /v1/order-searches                          401    401   401    yes yes       yes        yes     403  403  403     yes  yes   401   401
 PATCH  /v1/orders/{id}/buyer                       401    401   401    yes yes       yes        yes     403  403  403     yes  404   401   401

@@ -939,6 +939,7 @@ paths:
       operationId: getOrder
       tags: [orders]
       summary: Get an order.
+      description: For an order with an external payment, an API key with the role sell has the rights of the role support.
       security: [{orderToken: []}, {apiKey: [support]}]
       parameters: [{$ref: '#/components/parameters/OrderWait'}]
       responses:
@@ -1138,6 +1139,72 @@ paths:
         '503': {$ref: '#/components/responses/Unavailable'}
         default: {$ref: '#/components/responses/Refused'}
 
+  /v1/holds/{id}/payments:
+    parameters: [{$ref: '#/components/parameters/HoldPath'}, {$ref: '#/components/parameters/Direct'}]
+    post:
+      operationId: payHold
+      tags: [orders]
+      summary: Record a payment that your shop takes for a hold.
+      description: |
+        Opens the hold's order and pins its seats until `paying_until`, while the buyer pays at an external provider. Report the result with
+        `POST /v1/payment-outcomes`. With `paid`, this one request sells the seats. If the hold already has an order, that order gets the payment.
+
+        A `paid` request for a hold that has ended is a late payment. Check the order's `state`: `paid` or `issued` if it has its seats, `paying` while
+        other seats are sought or offered, and `refunding` if you must return the money.
+      security: [{apiKey: [sell], holdToken: []}, {apiKey: [box_office]}]
+      parameters: [{$ref: '#/components/parameters/IdempotencyKey'}]
+      requestBody:
+        required: true
+        content: {application/json: {schema: {$ref: '#/components/schemas/NewHoldPayment'}}}
+      responses:
+        '201':
+          description: The order with the payment.
+          headers: {Location: {$ref: '#/components/headers/Location'}}
+          content: {application/json: {schema: {$ref: '#/components/schemas/Order'}}}
+        '200':
+          description: A replay, with the order's current state.
+          headers: {Idempotency-Replayed: {$ref: '#/components/headers/IdempotencyReplayed'}}
+          content: {application/json: {schema: {$ref: '#/components/schemas/Order'}}}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '409': {$ref: '#/components/responses/Conflict'}
+        '410': {$ref: '#/components/responses/Gone'}
+        '421': {$ref: '#/components/responses/Misdirected'}
+        '422': {$ref: '#/components/responses/Unprocessable'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/Refused'}
+
+  /v1/payment-outcomes:
+    post:
+      operationId: reportOutcome
+      tags: [orders]
+      summary: Report the outcome of an external payment.
+      description: |
+        A payment is either `paid` or `failed`. A paid one can then be `refunded` or `charged_back`. An outcome that was reported before with another
+        idempotency key, or that contradicts the payment's state, fails with `outcome-conflict` and changes nothing. Idempotency keys are scoped per
+        payment and outcome.
+      security: [{apiKey: [sell]}]
+      parameters: [{$ref: '#/components/parameters/IdempotencyKey'}]
+      requestBody:
+        required: true
+        content: {application/json: {schema: {$ref: '#/components/schemas/NewOutcome'}}}
+      responses:
+        '201':
+          description: The payment's order, after the outcome.
+          content: {application/json: {schema: {$ref: '#/components/schemas/Order'}}}
+        '200':
+          description: A replay, with the order's current state.
+          headers: {Idempotency-Replayed: {$ref: '#/components/headers/IdempotencyReplayed'}}
+          content: {application/json: {schema: {$ref: '#/components/schemas/Order'}}}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '409': {$ref: '#/components/responses/Conflict'}
+        '422': {$ref: '#/components/responses/Unprocessable'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/Refused'}
+
   /v1/orders/{id}/payments:
     parameters: [{$ref: '#/components/parameters/OrderPath'}]
     post:
@@ -1152,6 +1219,8 @@ paths:
         accepts no payments, it is `overloaded`: the seats stay held, and the request can be retried with the same key.
 
         The provider `desk` needs an API key with the role box_office and a `method`, and pays the order immediately.
+
+        An external provider needs an API key with the role sell and a `reference`, and works as in `POST /v1/holds/{id}/payments`.
       security: [{orderToken: []}, {apiKey: [box_office]}]
       parameters:
         - $ref: '#/components/parameters/IdempotencyKey'
@@ -1327,7 +1396,7 @@ paths:
       summary: Resend the tickets by e-mail.
       description: |
         A request with an API key may set `email`, which becomes the order's address even if the mail is then rejected. Beyond the limits in
-        docs/storefront/mail.md, the response is 429. The `reason` of `mail-refused` is off, no-address or no-tickets.
+        docs/storefront/mail.md, the response is 429. The `reason` of `mail-refused` is off, no-address, no-tickets or external.
       security: [{orderToken: []}, {apiKey: [support]}]
       parameters: [{$ref: '#/components/parameters/IdempotencyKey'}]
       requestBody:
@@ -2123,7 +2192,7 @@ components:
     apiKey:
       type: http
       scheme: bearer
-      description: '`Bearer <key>`. Scopes: `ops` (everything), `organiser` (events with all that belongs to them, without the books), `box_office` (sells, prints, refunds), `support` (finds orders, makes links to them, refunds), `sell` (holds without a room, for sites), `gate` (checking tickets in), `finance` (reads the books). `organiser` has all of `box_office` and `gate`; `box_office` has all of `support` and `sell`. A key may be for the events of one organiser only, and may end.'
+      description: '`Bearer <key>`. Scopes: `ops` (everything), `organiser` (events with all that belongs to them, without the books), `box_office` (sells, prints, refunds), `support` (finds orders, makes links to them, refunds), `sell` (for shops: holds, external payments and their orders), `gate` (checking tickets in), `finance` (reads the books). `organiser` has all of `box_office` and `gate`; `box_office` has all of `support` and `sell`. A key may be for the events of one organiser only, and may end.'
     holdToken:
       type: apiKey
       in: header
@@ -2252,7 +2321,7 @@ components:
       content: {application/problem+json: {schema: {$ref: '#/components/schemas/Problem'}}}
     Conflict:
       description: |
-        seat-taken, all-held, sold-out, not-enough, not-together, would-orphan, limit-reached, illegal-transition, not-on-sale, slug-taken, name-taken, ticket-refused, name-missing, mail-refused; key-in-flight (with Retry-After).
+        seat-taken, all-held, sold-out, not-enough, not-together, would-orphan, limit-reached, illegal-transition, not-on-sale, slug-taken, name-taken, ticket-refused, name-missing, mail-refused, reference-taken, outcome-conflict, upgrade-pending; key-in-flight (with Retry-After).
       headers: {Retry-After: {$ref: '#/components/headers/RetryAfter'}, X-Stockd-Retry-After-Ms: {$ref: '#/components/headers/RetryAfterMs'}}
       content:
         application/problem+json:
@@ -3057,6 +3126,8 @@ components:
         on_conflict: {type: string, enum: [fail, nearest], default: fail}
         allocation: {type: string, description: 'Only from this allocation. Without it an API key buys what everybody may buy.', maxLength: 200}
         ttl_s: {type: integer, description: 'The event''s hold time at most. A longer one is shortened to it, and `warnings` say so.', minimum: 1, maximum: 86400}
+        reference: {$ref: '#/components/schemas/Reference'}
+        metadata: {$ref: '#/components/schemas/Metadata'}
 
     HoldChange:
       type: object
@@ -3125,6 +3196,8 @@ components:
         substituted: {type: boolean, description: A named seat was replaced by an equivalent one.}
         rung: {type: integer, description: 'Rung of the best-available ladder, 1 is best; 0 for named seats.'}
         sequence: {type: integer, description: Where the change stands among those of its partition.}
+        reference: {$ref: '#/components/schemas/Reference'}
+        metadata: {$ref: '#/components/schemas/Metadata'}
         items: {type: array, items: {$ref: '#/components/schemas/Item'}}
 
     NewOrder:
@@ -3138,7 +3211,52 @@ components:
             name: {type: string, maxLength: 200}
             email: {type: string, maxLength: 254}
             language: {type: string, description: 'Of mails to the buyer, such as `de`. If it is missing or not spoken here, Accept-Language counts, and then English.'}
+        reference: {$ref: '#/components/schemas/Reference'}
+        metadata: {$ref: '#/components/schemas/Metadata'}
       example: {buyer: {name: Ada Lovelace, email: ada@example.org}}
+
+    Reference:
+      type: string
+      description: Your own identifier of a hold or an order. It need not be unique. Only requests with an API key set and see it. An order inherits its hold's.
+      minLength: 1
+      maxLength: 200
+
+    Metadata:
+      type: object
+      description: Your own data, with at most 4,096 bytes of keys and values. Only requests with an API key set and see it. An order inherits its hold's.
+      maxProperties: 50
+      propertyNames: {minLength: 1, maxLength: 40}
+      additionalProperties: {type: string, maxLength: 500}
+
+    PaymentReference:
+      type: string
+      description: The identifier of an external payment in its provider's settlement files. It is unique per provider, and never erased.
+      minLength: 1
+      maxLength: 200
+
+    NewHoldPayment:
+      type: object
+      additionalProperties: false
+      required: [provider, reference]
+      properties:
+        provider: {type: string, description: "One of the node's `external_providers`.", pattern: '^[a-z][a-z0-9_-]{0,31}$'}
+        reference: {$ref: '#/components/schemas/PaymentReference'}
+        paid: {type: boolean, description: The buyer has already paid.}
+        amount: {description: "If set, it must equal the order's total.", $ref: '#/components/schemas/Amount'}
+        order: {description: Used only if this request opens the order., $ref: '#/components/schemas/NewOrder'}
+      example: {provider: adyen, reference: PSP-8815, paid: true, order: {reference: WEB-1001}}
+
+    NewOutcome:
+      type: object
+      additionalProperties: false
+      required: [provider, reference, outcome]
+      properties:
+        provider: {type: string, pattern: '^[a-z][a-z0-9_-]{0,31}$'}
+        reference: {$ref: '#/components/schemas/PaymentReference'}
+        outcome: {type: string, enum: [paid, failed, refunded, charged_back]}
+        refund: {type: string, description: "With refunded: the ID of the order's refund that you have sent. Without it, the whole payment was refunded."}
+        amount: {description: "With charged_back: the amount that the bank took, by default the whole payment. Otherwise it is only checked.", $ref: '#/components/schemas/Amount'}
+      example: {provider: adyen, reference: PSP-8815, outcome: paid}
 
     OrderState: {type: string, enum: [pending_payment, paying, paid, issued, expired, cancelled, refunding, refunded, disputed, stuck]}
 
@@ -3271,6 +3389,8 @@ components:
         payments: {type: array, items: {$ref: '#/components/schemas/Payment'}}
         refunds: {type: array, items: {$ref: '#/components/schemas/Refund'}}
         offer: {$ref: '#/components/schemas/SeatOffer'}
+        reference: {$ref: '#/components/schemas/Reference'}
+        metadata: {$ref: '#/components/schemas/Metadata'}
 
     SeatOffer:
       type: object
@@ -3330,7 +3450,9 @@ components:
         provider: {type: string, pattern: '^[a-z][a-z0-9_-]{0,31}$'}
         return_url: {type: string, description: 'A path on the shop''s own site that the provider sends the buyer back to. For a buyer who did not pay, `payment=cancelled` is added to its query.', maxLength: 500, pattern: '^/([^/\\].*)?$'}
         method: {type: string, enum: [cash, card, invoice, free], description: "Of desk. free sets the order's prices to 0."}
-        reference: {type: string, maxLength: 64, description: "Of desk: the number of the terminal's slip or of the invoice. It is kept for good, so write no names."}
+        reference: {type: string, maxLength: 200, description: "Of desk: the number of the terminal's slip or of the invoice, up to 64 characters. Of an external provider: its unique identifier of the payment. It is never erased, so write no names."}
+        paid: {type: boolean, description: 'Of an external provider: the buyer has already paid.'}
+        amount: {description: "Of an external provider: if set, it must equal the order's total.", $ref: '#/components/schemas/Amount'}
         reason: {type: string, maxLength: 500, description: 'Of desk: for the log of changes.'}
       example: {provider: sandbox, return_url: /tickets}
 
@@ -3344,6 +3466,8 @@ components:
         state: {type: string}
         attempt: {type: integer}
         pay_url: {type: string}
+        reference: {$ref: '#/components/schemas/PaymentReference'}
+        order_state: {description: In the response that records an external payment., $ref: '#/components/schemas/OrderState'}
 
     Tickets:
       type: object
@@ -3576,6 +3700,9 @@ components:
         - /problems/ticket-refused
         - /problems/name-missing
         - /problems/mail-refused
+        - /problems/reference-taken
+        - /problems/outcome-conflict
+        - /problems/upgrade-pending
         - /problems/key-in-flight
         - /problems/hold-expired
         - /problems/access-ended
@@ -3625,12 +3752,14 @@ components:
         used: {type: integer, description: 'limit-reached: what the buyer had; missing when it is more than 9998.', minimum: 0}
         reason:
           type: string
-          description: 'account-token, code-refused: what is wrong with it; ticket-refused: why the ticket stays as it is; mail-refused: what is missing.'
+          description: 'account-token, code-refused: what is wrong with it; ticket-refused: why the ticket stays as it is; mail-refused: what is missing; outcome-conflict: repeated or contradicts.'
           enum:
             [missing, not-configured, malformed, algorithm, unknown-key, signature, expired, not-yet-valid, no-expiry, issuer, audience, subject,
              void, order, no-names, too-late, too-often, document-limit, offer-open, offer-accepted, offer-over, passed-on, checked-in,
-             unknown, revoked, no-place, 'off', no-address, no-tickets]
-        from: {type: string, description: 'illegal-transition: the state it is in.'}
+             unknown, revoked, no-place, 'off', no-address, no-tickets, external, repeated, contradicts]
+        from: {type: string, description: 'illegal-transition, outcome-conflict: the current state.'}
+        order: {description: "outcome-conflict: the payment's order.", $ref: '#/components/schemas/OrderID'}
+        total: {description: "payment-mismatch: the order's total, if a new payment's amount differs from it.", $ref: '#/components/schemas/Amount'}
         valid_from: {description: 'code-refused: when the code begins to work.', $ref: '#/components/schemas/Time'}
         time_zone: {description: 'With valid_from: that of the venue.', $ref: '#/components/schemas/TimeZone'}
         event: {type: string, description: 'illegal-transition: what was asked.'}

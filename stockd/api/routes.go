@@ -63,6 +63,8 @@ func (s *server) holdRoutes() []route {
 func (s *server) orderRoutes() []route {
 	return []route{
 		{http.MethodPost, "/v1/holds/{id}/order", s.orders.OpenOrder, withHold, buy},
+		{http.MethodPost, "/v1/holds/{id}/payments", s.orders.PayHold, withKey, buy},
+		{http.MethodPost, "/v1/payment-outcomes", s.orders.ReportOutcome, withKey, buy},
 		{http.MethodGet, "/v1/orders", s.orders.ListOrders, nil, look},
 		{http.MethodPatch, "/v1/orders/{id}/buyer", s.orders.CorrectAddress, withKey, buy},
 		{http.MethodGet, "/v1/orders/{id}", s.orders.GetOrder, withOrder, await},

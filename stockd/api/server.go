@@ -102,9 +102,9 @@ func (s *server) addResources(cfg Config) {
 
 func newShared(cfg Config) *rest.Shared {
 	return rest.NewShared(rest.Config{
-		Node: cfg.Node, Orders: cfg.Orders, Checkout: checkoutOf(cfg.Orders), Access: cfg.Access,
-		Tokens: cfg.Tokens, KeepAccess: cfg.KeepAccess, RoomKeys: cfg.RoomKeys, Admits: cfg.Admits,
-		Accounts: cfg.Accounts, Pseudonyms: cfg.Pseudonyms,
+		Node: cfg.Node, Orders: cfg.Orders, Checkout: checkoutOf(cfg.Orders), OwnShop: ownShopOf(cfg.Orders),
+		Access: cfg.Access, Tokens: cfg.Tokens, KeepAccess: cfg.KeepAccess, RoomKeys: cfg.RoomKeys,
+		Admits: cfg.Admits, Accounts: cfg.Accounts, Pseudonyms: cfg.Pseudonyms,
 		TrustedProxies: cfg.TrustedProxies, InternalKey: cfg.InternalKey, Log: cfg.Log, Now: cfg.Now,
 	})
 }

@@ -110,6 +110,9 @@ type Config struct {
 
 	// Providers holds the settings of the payment providers.
 	Providers `toml:"-"`
+	// ExternalProviders names the payment providers at which a shop takes payments itself and reports their outcomes, such
+	// as ["adyen"]. A name has up to 32 lower-case letters, digits, hyphens and underscores. Default: none.
+	ExternalProviders []string `toml:"external_providers"`
 
 	Mail
 

@@ -3,6 +3,7 @@ package config
 import (
 	"errors"
 	"reflect"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -70,6 +71,21 @@ func Settlement() (formats []finance.SettlementFormat) {
 // Paid reports whether any provider other than the sandbox is enabled.
 func (p *Providers) Paid() bool {
 	return slices.ContainsFunc(p.enabled(), func(one payment.Settings) bool { return one != &p.Sandbox })
+}
+
+var providerName = regexp.MustCompile(`^[a-z][a-z0-9_-]{0,31}$`)
+
+func (c Config) checkExternalProviders(reject func(setting, format string, args ...any)) {
+	builtIn := append(ProviderNames(), order.Desk, order.MethodFree)
+	for _, name := range c.ExternalProviders {
+		switch {
+		case !providerName.MatchString(name):
+			reject("external_providers", "%q is not a valid name: use up to 32 lower-case letters, digits, hyphens and "+
+				"underscores, starting with a letter", name)
+		case slices.Contains(builtIn, name):
+			reject("external_providers", "%q is a built-in provider; choose another name, such as %q", name, "shop-"+name)
+		}
+	}
 }
 
 // node returns the node settings that providers may use.

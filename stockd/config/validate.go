@@ -61,6 +61,7 @@ func (c Config) Validate(environ []string) error {
 	c.checkSecrets(environ, reject)
 	c.checkLimits(reject)
 	c.checkMail(environ, reject)
+	c.checkExternalProviders(reject)
 	for _, p := range c.all() {
 		p.Check(c.secretsOf(environ, nil), reject)
 	}

@@ -38,6 +38,7 @@ const (
 	Repeated
 	NoAddress
 	NoTickets
+	Withheld // the order was paid externally, and its event asks for no mail
 )
 
 // Wait returns the time until a rate-limited request may be retried, or 0 if it was not rate limited.

@@ -70,6 +70,8 @@ type Config struct {
 	InvoiceEvery time.Duration
 	// Every is the polling interval of the background workers. Default 1 second.
 	Every time.Duration
+	// External lists the providers at which shops take payments themselves; see steps.External.
+	External []string
 	// Admissions is the in-memory record of check-ins that the nodes replicate to each other. By default it is local to
 	// this node.
 	Admissions *admission.Memory
@@ -145,11 +147,14 @@ type Service struct {
 	steps     steps.Steps
 	contacts  *contact.Book
 
-	facts    *batch.Batcher[ledger.PaymentFact, appliedEvent]
-	paid     *batch.Batcher[uuid.UUID, *ledger.PaidOrder]
-	issues   *batch.Batcher[ledger.NewIssue, int32]
-	captures chan struct{} // semaphore for concurrent captures
-	calls    chan struct{} // wakes the outbox worker
+	facts       *batch.Batcher[ledger.PaymentFact, appliedEvent]
+	paid        *batch.Batcher[uuid.UUID, *ledger.PaidOrder]
+	issues      *batch.Batcher[ledger.NewIssue, int32]
+	opens       *batch.Batcher[openRow, steps.Opened]
+	reports     *batch.Batcher[*Report, reportResult]
+	annotations *batch.Batcher[holdAnnotations, struct{}]
+	captures    chan struct{} // semaphore for concurrent captures
+	calls       chan struct{} // wakes the outbox worker
 
 	waiters waiters
 
@@ -179,6 +184,9 @@ func New(config Config, l *ledger.DB, st Stock, providers map[string]Provider, l
 	s.facts = batch.New(decideMax, l.Turns(), s.commitEvents)
 	s.paid = batch.New(readMax, l.Turns(), s.readPaid)
 	s.issues = batch.New(issueMax, l.Turns(), s.issueAll)
+	s.opens = batch.New(decideMax, l.Turns(), s.openExternal)
+	s.reports = batch.New(decideMax, l.Turns(), s.commitReports)
+	s.annotations = batch.New(readMax, l.Turns(), s.annotateHolds)
 	return s, nil
 }
 
@@ -233,6 +241,9 @@ func (s *Service) Stop() {
 	s.facts.Wait()
 	s.paid.Wait()
 	s.issues.Wait()
+	s.opens.Wait()
+	s.reports.Wait()
+	s.annotations.Wait()
 	s.contacts.Rest()
 }
 

@@ -16,6 +16,7 @@ import (
 // store is the part of the ledger that a Service uses directly.
 type store interface {
 	orderStore
+	externalStore
 	ticketStore
 	outboxStore
 	recoveryStore
@@ -55,6 +56,16 @@ type orderStore interface {
 		now time.Time) (stock.Outcome, error)
 	WideOrder(ctx context.Context, hold uuid.UUID, o *stock.NewOrder, r stock.Request,
 		now time.Time) (stock.Outcome, error)
+}
+
+// externalStore records external payments and a shop's annotations.
+type externalStore interface {
+	ExternalBegin(ctx context.Context, arg db.ExternalBeginParams) (int32, error)
+	ExternalOpen(ctx context.Context, holds []uuid.UUID, requests json.RawMessage, now time.Time) (json.RawMessage, error)
+	ExternalReport(ctx context.Context, arg db.ExternalReportParams) (json.RawMessage, error)
+	HoldGet(ctx context.Context, id uuid.UUID) (db.HoldGetRow, error)
+	HoldTerms(ctx context.Context, hold uuid.UUID) (stock.Terms, error)
+	HoldsAnnotate(ctx context.Context, ids []uuid.UUID, refs []string, metadata []string) error
 }
 
 // ticketStore issues, changes and checks in tickets.

@@ -89,14 +89,18 @@ type appliedEvent struct {
 // applyEvent commits a payment event and starts the resulting work.
 func (s *Service) applyEvent(ctx context.Context, fact ledger.PaymentFact) (ledger.FactVerdict, error) {
 	v, err := s.facts.Do(ctx, fact)
-	switch {
-	case err != nil:
-	case v.Code == steps.FactPaid && !v.Again && v.paid != nil:
-		s.inBackground(v.Order, func(ctx context.Context) error { return s.fulfil(ctx, v.paid) })
-	default:
-		s.handleVerdict(ctx, &fact, v.FactVerdict)
+	if err == nil {
+		s.afterEvent(ctx, &fact, v)
 	}
 	return v.FactVerdict, err
+}
+
+func (s *Service) afterEvent(ctx context.Context, fact *ledger.PaymentFact, v appliedEvent) {
+	if v.Code == steps.FactPaid && !v.Again && v.paid != nil {
+		s.inBackground(v.Order, func(ctx context.Context) error { return s.fulfil(ctx, v.paid) })
+		return
+	}
+	s.handleVerdict(ctx, fact, v.FactVerdict)
 }
 
 // handleVerdict starts the follow-up work for the outcome of a committed payment event, and logs outcomes that need an

@@ -53,7 +53,7 @@ func newOrders(ctx context.Context, c config.Config, s config.Secrets, log *slog
 	o.service, err = order.New(order.Config{
 		TicketKeys: good, WithdrawnKeys: withdrawn, Pseudonyms: buyers[0], OtherPseudonyms: buyers[1:],
 		PayFor: c.PayFor(), Mine: n.Local, Now: n.Now, Keep: c.Retention(), InvoiceEvery: time.Duration(c.InvoiceEvery),
-		Admissions: n.Admissions(),
+		Admissions: n.Admissions(), External: c.ExternalProviders,
 	}, n.Ledger(), n, s.Providers, log, registry)
 	return o, err
 }

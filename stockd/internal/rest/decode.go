@@ -236,20 +236,25 @@ func (c *checker) array(t reflect.Type, pointer string, depth int) error {
 
 func (c *checker) object(t reflect.Type, pointer string, depth int) error {
 	var known map[string]reflect.Type
-	if t != nil {
-		if t.Kind() == reflect.Struct && t != timeType {
-			known = fieldsOf(t)
-		} else {
-			c.addError(pointer, "An object is not allowed here.")
-			t = nil
-		}
+	switch {
+	case t == nil, t.Kind() == reflect.Map:
+	case t.Kind() == reflect.Struct && t != timeType:
+		known = fieldsOf(t)
+	default:
+		c.addError(pointer, "An object is not allowed here.")
+		t = nil
 	}
 	seen := map[string]bool{}
 	for token := c.token(); token[0] != '}'; token = c.token() {
 		name := unquoted(token)
 		at := pointer + "/" + pointerEscape.Replace(name)
 		field, ok := known[name]
-		if t != nil && !ok {
+		if t != nil && t.Kind() == reflect.Map {
+			field = t.Elem()
+			if msg := CheckText(name, token); msg != "" {
+				c.textErrs.Add(at, "%s", msg)
+			}
+		} else if t != nil && !ok {
 			c.addError(at, "Unknown field.")
 		}
 		if seen[name] {

@@ -41,6 +41,18 @@ type Checkout interface {
 	Pay(ctx context.Context, o ledger.Order, req order.PayRequest) (p ledger.Payment, again bool, err error)
 }
 
+// OwnShop lists the methods of order.Service that serve shops with their own checkout.
+type OwnShop interface {
+	IsExternal(provider string) bool
+	PayHoldExternally(ctx context.Context, r *order.ExternalOrder,
+		req *order.ExternalRequest) (o ledger.Order, again bool, err error)
+	PayExternally(ctx context.Context, o *ledger.Order, req *order.ExternalRequest) (again bool, err error)
+	ReportOutcome(ctx context.Context, r *order.Report) (order.Reported, error)
+	EndedHold(ctx context.Context, id uuid.UUID) (stock.HoldView, error)
+	AnnotateHold(ctx context.Context, hold uuid.UUID, a order.Annotations) error
+	HoldAnnotations(ctx context.Context, hold uuid.UUID) (order.Annotations, error)
+}
+
 // AccessLedger lists the ledger queries about room owners and API keys that this package calls.
 type AccessLedger interface {
 	RoomAccess(ctx context.Context, room string) (ledger.RoomAccess, error)

@@ -15,19 +15,28 @@ import (
 // AuthorizeHold parses the hold ID in the request's path. The request must have the hold's token or an API key with the
 // box_office scope. The returned key is nil if the token was used.
 func (s *Shared) AuthorizeHold(r *http.Request) (uuid.UUID, *Key, error) {
+	if _, ok := ParseID(r.PathValue("id"), PrefixHold); ok {
+		if key, ok, err := s.LookupKey(r); err != nil {
+			return NilID, nil, err
+		} else if ok {
+			return s.AuthorizeHoldWith(r, &key)
+		}
+	}
+	return s.AuthorizeHoldWith(r, nil)
+}
+
+// AuthorizeHoldWith is like AuthorizeHold, for a caller that has looked up the request's API key. key may be nil.
+func (s *Shared) AuthorizeHoldWith(r *http.Request, key *Key) (uuid.UUID, *Key, error) {
 	text := r.PathValue("id")
 	id, ok := ParseID(text, PrefixHold)
-	if !ok {
+	switch {
+	case !ok:
 		return NilID, nil, problem.New(problem.NotFound, "Invalid hold ID.")
-	}
-	if key, ok, err := s.LookupKey(r); ok || err != nil {
-		if err == nil && !key.HasScope(ScopeBoxOffice) && r.Header.Get("X-Hold-Token") == "" {
-			err = problem.New(problem.Forbidden, "The API key "+key.Name+" lacks the scope "+ScopeBoxOffice+
-				"; send the hold's token.")
-		}
-		if err != nil || key.HasScope(ScopeBoxOffice) {
-			return id, &key, err
-		}
+	case key != nil && key.HasScope(ScopeBoxOffice):
+		return id, key, nil
+	case key != nil && r.Header.Get("X-Hold-Token") == "":
+		return id, key, problem.New(problem.Forbidden, "The API key "+key.Name+" lacks the scope "+ScopeBoxOffice+
+			"; send the hold's token.")
 	}
 	token := tokenOf(r, "X-Hold-Token", text)
 	if token == "" {
@@ -59,35 +68,46 @@ func (s *Shared) FindHold(r *http.Request) (stock.HoldView, *Event, *Key, error)
 	if err != nil {
 		return stock.HoldView{}, nil, nil, err
 	}
-	if err := s.CheckCredential(r.Context(), s.HoldCredential(r, key)); err != nil {
-		return stock.HoldView{}, nil, nil, err
-	}
-	if err := s.CheckOwner(r, stock.CoordinatorOf(id)); err != nil {
-		return stock.HoldView{}, nil, nil, err
-	}
-	view, found, err := s.Node.Find(r.Context(), id)
+	view, found, err := s.LookUpHold(r, id, key)
 	if err != nil {
 		return stock.HoldView{}, nil, nil, err
 	}
 	if !found {
 		return stock.HoldView{ID: id}, nil, key, HoldGone(key)
 	}
-	ev, ok := s.EventByNumber(view.Event)
-	if !ok {
-		return stock.HoldView{}, nil, nil, ErrCatalogStale
-	}
-	if key == nil {
-		if err := s.CheckAccessExpiry(ev, s.AccessExpiry(ev)); err != nil {
-			return stock.HoldView{}, nil, nil, err
-		}
-	}
-	if key != nil && !key.CoversEvent(ev) {
-		return stock.HoldView{}, nil, nil, HoldGone(key)
-	}
-	if ev, err = ev.WithTerms(view.Terms); err != nil {
+	ev, err := s.EventOfHold(&view, key)
+	if err != nil {
 		return stock.HoldView{}, nil, nil, err
 	}
 	return view, ev, key, nil
+}
+
+// LookUpHold returns the hold for which AuthorizeHold has accepted a request, if it has seats.
+func (s *Shared) LookUpHold(r *http.Request, id uuid.UUID, key *Key) (view stock.HoldView, found bool, err error) {
+	if err := s.CheckCredential(r.Context(), s.HoldCredential(r, key)); err != nil {
+		return view, false, err
+	}
+	if err := s.CheckOwner(r, stock.CoordinatorOf(id)); err != nil {
+		return view, false, err
+	}
+	return s.Node.Find(r.Context(), id)
+}
+
+// EventOfHold returns a hold's event, with the prices that apply to the hold, if the caller may access it. key is nil
+// for a buyer.
+func (s *Shared) EventOfHold(view *stock.HoldView, key *Key) (*Event, error) {
+	ev, ok := s.EventByNumber(view.Event)
+	switch {
+	case !ok:
+		return nil, ErrCatalogStale
+	case key == nil:
+		if err := s.CheckAccessExpiry(ev, s.AccessExpiry(ev)); err != nil {
+			return nil, err
+		}
+	case !key.CoversEvent(ev):
+		return nil, HoldGone(key)
+	}
+	return ev.WithTerms(view.Terms)
 }
 
 // Release releases a hold, including all sub-holds of a multi-segment hold.

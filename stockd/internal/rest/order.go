@@ -1,6 +1,7 @@
 package rest
 
 import (
+	"errors"
 	"net/http"
 
 	"github.com/google/uuid"
@@ -62,16 +63,35 @@ func (s *Shared) Order(r *http.Request, scope string) (*ledger.Order, *Event, *K
 	return &o.Order, ev, key, err
 }
 
-// OrderRecord is like Order, but returns related rows too, optionally including the tickets.
+// OrderRecord is like Order, but returns related rows too, optionally including the tickets. For an order with an
+// external payment, the scope sell includes the scope support.
 func (s *Shared) OrderRecord(r *http.Request, scope string,
 	withTickets bool) (*ledger.OrderRecord, *Event, *Key, error) {
 	id, err := PathOrderID(r)
 	if err != nil {
 		return nil, nil, nil, err
 	}
-	key, err := s.AuthorizeOrder(r, id, scope)
+	sent, hasKey, err := s.LookupKey(r)
 	if err != nil {
 		return nil, nil, nil, err
+	}
+	var key *Key
+	switch {
+	case hasKey && sent.HasScope(scope):
+		key = &sent
+	case hasKey && scope == ScopeSupport && sent.HasScope(ScopeSell):
+		o, err := s.Checkout.Read(r.Context(), id, withTickets)
+		if err != nil && !errors.Is(err, order.ErrNotFound) {
+			return nil, nil, nil, err
+		}
+		if ev, ok := s.EventByNumber(o.Event); ok && o.HasExternalPayment() && sent.CoversEvent(ev) {
+			return &o, ev, &sent, nil
+		}
+		fallthrough
+	default:
+		if err := s.requireOrderToken(r, id); err != nil {
+			return nil, nil, nil, err
+		}
 	}
 	if err := s.CheckCredential(r.Context(), s.OrderCredential(r, key, id)); err != nil {
 		return nil, nil, nil, err
@@ -110,11 +130,15 @@ func (s *Shared) AuthorizeOrder(r *http.Request, id uuid.UUID, scope string) (*K
 			return &key, err
 		}
 	}
+	return nil, s.requireOrderToken(r, id)
+}
+
+func (s *Shared) requireOrderToken(r *http.Request, id uuid.UUID) error {
 	token := OrderToken(r, id)
 	if token == "" {
-		return nil, problem.New(problem.NotYours, "Send the token that came with the order: X-Order-Token.")
+		return problem.New(problem.NotYours, "Send the token that came with the order: X-Order-Token.")
 	}
-	return nil, s.checkOrderToken(token, id)
+	return s.checkOrderToken(token, id)
 }
 
 // OrderScope returns the idempotency scope of requests about an order.

@@ -24,6 +24,7 @@ type Config struct {
 	Node     Node
 	Orders   Orders
 	Checkout Checkout
+	OwnShop  OwnShop
 	Access   AccessLedger // optional
 
 	Tokens     *order.Tokens

@@ -93,6 +93,9 @@ func (s Steps) latePaymentGone(ctx context.Context, o *Order, l *LatePayment) (b
 		return false, fmt.Errorf("invariant violated: the late payment of order %s is not among its payments", o.ID)
 	}
 	p := &o.Payments[i]
+	if p.External {
+		return false, nil
+	}
 	from, err := s.Provider(p.Provider)
 	if err != nil {
 		return false, err

@@ -1,6 +1,7 @@
 package steps
 
 import (
+	"encoding/json"
 	"slices"
 	"time"
 
@@ -30,6 +31,9 @@ type Order struct {
 
 	HoldMaxUntil time.Time // the latest deadline that its hold can have, with all extensions; zero: unknown
 	UpdatedAt    time.Time // when its state last changed
+
+	Reference string          // the shop's own identifier
+	Metadata  json.RawMessage // the shop's data: an object of strings, or nil
 }
 
 // Line is one seat of an order, with its price and display label.
@@ -69,6 +73,7 @@ type Payment struct {
 	Placed      bool // this is the payment that paid the order
 	Captured    int64
 	Refunded    int64
+	External    bool // the shop takes the payment at its own provider, and reports the outcome
 }
 
 // States of a payment. PaymentRefunded means fully refunded.

@@ -27,7 +27,7 @@ func (s Steps) Overdue(ctx context.Context, id uuid.UUID) error {
 		}
 		return err
 	}
-	if o.Total == 0 {
+	if p, _ := o.currentPayment(""); o.Total == 0 && !p.External {
 		return s.finishFree(ctx, &o)
 	}
 	unresponsive := false
@@ -119,8 +119,19 @@ func (s Steps) StopPayments(ctx context.Context, o *Order) error {
 }
 
 // stopPayment voids a payment at its provider and records it as failed. It reports whether the payment had already paid
-// its order.
+// its order. The shop stops an external payment; if the buyer completes it anyway, it is a late payment.
 func (s Steps) stopPayment(ctx context.Context, p *Payment) (paid bool, err error) {
+	if !p.External {
+		if paid, err = s.voidUnpaid(ctx, p); paid || err != nil {
+			return paid, err
+		}
+	}
+	_, err = s.Tell(ctx, p, "left", Status{State: PaymentFailed, Amount: p.Amount, Currency: p.Currency})
+	return false, err
+}
+
+// voidUnpaid voids a payment at its provider, unless it has paid its order.
+func (s Steps) voidUnpaid(ctx context.Context, p *Payment) (paid bool, err error) {
 	if paid, err = s.pollPayment(ctx, p); paid || err != nil {
 		return paid, err
 	}
@@ -134,6 +145,5 @@ func (s Steps) stopPayment(ctx context.Context, p *Payment) (paid bool, err erro
 		}
 		return false, err
 	}
-	_, err = s.Tell(ctx, p, "left", Status{State: PaymentFailed, Amount: p.Amount, Currency: p.Currency})
-	return false, err
+	return false, nil
 }

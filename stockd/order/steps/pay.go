@@ -99,6 +99,24 @@ func (s Steps) beginAttempt(ctx context.Context, o *Order, req *PayRequest) (err
 	return err
 }
 
+// BeginError returns the error for the ledger's result of beginning a payment attempt, or nil if that is the attempt's
+// number.
+func BeginError(result int32) error {
+	switch result {
+	case -1:
+		return ErrNotFound
+	case -2:
+		return ErrBusy
+	case -3:
+		return ErrAttempts
+	case -4:
+		return Illegal(Expired, EventPayStart) // the hold's owner is about to expire the order
+	case -5:
+		return ErrEventCancelled
+	}
+	return nil
+}
+
 // pinAndCreatePayment pins the seats and creates the payment at its provider. A permanent rejection fails the attempt.
 // After any other error, the attempt stays open until a retry or its deadline.
 func (s Steps) pinAndCreatePayment(ctx context.Context, o *Order, req *PayRequest) (p Payment, err error) {
@@ -190,8 +208,11 @@ func (s Steps) finishFree(ctx context.Context, o *Order) error {
 
 // pollPayment queries the provider for a payment's state and commits that state if the payment succeeded. It reports
 // whether the payment has paid its order. If the commit fails, the order may have been paid, so it returns true with
-// the error.
+// the error. An external payment is unpaid until the shop reports otherwise.
 func (s Steps) pollPayment(ctx context.Context, p *Payment) (paid bool, err error) {
+	if p.External {
+		return false, nil
+	}
 	from, err := s.Provider(p.Provider)
 	if err != nil {
 		return false, err
@@ -236,6 +257,9 @@ func (s Steps) Finish(ctx context.Context, o *Order, p *Payment, issue func() er
 			return errors.Join(err, fmt.Errorf("only %d of the %d seats of order %s are sold (code %d)", hold.Sold,
 				len(o.Lines), o.ID, answer.Code))
 		}
+	}
+	if p.External {
+		return issue()
 	}
 	err = s.Capture(ctx, p)
 	if errors.Is(err, ErrDeclined) {

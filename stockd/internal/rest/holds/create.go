@@ -11,6 +11,7 @@ import (
 	"ticketrush/internal/placement"
 	"ticketrush/stockd/internal/rest"
 	"ticketrush/stockd/internal/rest/problem"
+	"ticketrush/stockd/order"
 	"ticketrush/stockd/stock"
 )
 
@@ -26,6 +27,9 @@ func (s *Server) CreateHold(w http.ResponseWriter, r *http.Request) error {
 	}
 	var body HoldBody
 	if err := rest.DecodeBody(w, r, &body, false); err != nil {
+		return err
+	}
+	if _, err := body.annotations(c.key); err != nil {
 		return err
 	}
 	want, ent, err := s.resolveRequest(r, ev, &body, c.key)
@@ -54,10 +58,22 @@ func (s *Server) CreateHold(w http.ResponseWriter, r *http.Request) error {
 			*body.TTL, limit)}
 	}
 	done.warnings = append(done.warnings, c.limitWarnings(ev, ent.Code)...)
+	if err := s.annotate(r, &done, &body, c.key); err != nil {
+		return err
+	}
 	if c.key != nil {
 		s.Audit(r, *c.key, "hold.create", rest.PrefixHold+done.answer.Hold.ID.String(), "")
 	}
 	return s.writeHold(w, r, ev, done)
+}
+
+// annotate stores a request's reference and metadata with its hold. That is a separate commit; if it fails, the retry
+// of the request stores them.
+func (s *Server) annotate(r *http.Request, done *holdResult, body *HoldBody, key *rest.Key) (err error) {
+	if done.annotations, err = body.annotations(key); err != nil || done.annotations.IsZero() {
+		return err
+	}
+	return s.OwnShop.AnnotateHold(r.Context(), done.answer.Hold.ID, done.annotations)
 }
 
 // applySegment restricts the hold request to the segment named in the query string, if any. It returns a WrongNode
@@ -95,6 +111,8 @@ type holdResult struct {
 	answer   stock.Answer
 	replay   bool
 	warnings []string // about likely mistakes in the request
+
+	annotations order.Annotations
 }
 
 // placeHold creates a hold, or replays the result of an earlier request with the same idempotency key.

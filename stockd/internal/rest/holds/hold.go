@@ -5,6 +5,8 @@ import (
 	"net/http"
 	"time"
 
+	"github.com/google/uuid"
+
 	"ticketrush/ledger"
 	"ticketrush/stockd/internal/rest"
 	"ticketrush/stockd/internal/rest/problem"
@@ -28,6 +30,7 @@ type holdDoc struct {
 	Sequence     int64          `json:"sequence,omitempty"`
 	Items        []rest.ItemDoc `json:"items"`
 	Warnings     []string       `json:"warnings,omitempty"`
+	order.Annotations
 }
 
 func (s *Server) holdDoc(ev *rest.Event, h *stock.HoldView) holdDoc {
@@ -70,7 +73,7 @@ func (s *Server) writeHold(w http.ResponseWriter, r *http.Request, ev *rest.Even
 	together := s.seatsAdjacent(ev, done.answer)
 	doc.Together, doc.Substituted, doc.Rung, doc.Sequence = &together, &done.answer.Substituted,
 		&done.answer.Rung, done.answer.Seq
-	doc.Warnings = done.warnings
+	doc.Warnings, doc.Annotations = done.warnings, done.annotations
 	s.SetTokenCookie(w, r, doc.ID, doc.Token, time.UnixMilli(done.answer.Hold.MaxExpires).Add(holdCookieGrace))
 	w.Header().Set("Location", "/v1/holds/"+doc.ID)
 	if done.replay {
@@ -110,6 +113,19 @@ func (s *Server) GetHold(w http.ResponseWriter, r *http.Request) error {
 	}
 	doc := s.holdDoc(ev, &view)
 	doc.Token, _ = s.IssueToken(s.HoldCredential(r, key), order.PurposeHold, view.ID, s.AccessExpiry(ev))
+	return s.writeAnnotated(w, r, key, ev, view.ID, doc)
+}
+
+// writeAnnotated sends an existing hold, with its reference and metadata if the request may see them.
+func (s *Server) writeAnnotated(w http.ResponseWriter, r *http.Request, key *rest.Key, ev *rest.Event, id uuid.UUID,
+	doc holdDoc) error {
+	may, err := s.MayAnnotate(r, key, ev)
+	if may {
+		doc.Annotations, err = s.OwnShop.HoldAnnotations(r.Context(), id)
+	}
+	if err != nil {
+		return err
+	}
 	return rest.WriteJSON(w, http.StatusOK, doc)
 }
 
@@ -153,7 +169,7 @@ func (s *Server) ChangeHold(w http.ResponseWriter, r *http.Request) error {
 	doc := s.holdDoc(ev, a.Hold)
 	doc.Token, _ = s.IssueToken(by, order.PurposeHold, view.ID, s.AccessExpiry(ev))
 	doc.Sequence = a.Seq
-	return rest.WriteJSON(w, http.StatusOK, doc)
+	return s.writeAnnotated(w, r, key, ev, view.ID, doc)
 }
 
 func (s *Server) extend(r *http.Request, ev *rest.Event, view stock.HoldView, req stock.Request) (stock.Answer, error) {

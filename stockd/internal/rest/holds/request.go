@@ -11,6 +11,7 @@ import (
 	"ticketrush/stockd/internal/rest"
 	"ticketrush/stockd/internal/rest/problem"
 	"ticketrush/stockd/node"
+	"ticketrush/stockd/order"
 	"ticketrush/stockd/stock"
 )
 
@@ -22,6 +23,22 @@ type HoldBody struct {
 	OnConflict string     `json:"on_conflict,omitempty"`
 	TTL        *int64     `json:"ttl_s,omitempty"`
 	Allocation string     `json:"allocation,omitempty"`
+
+	Reference *string           `json:"reference,omitempty"`
+	Metadata  map[string]string `json:"metadata,omitempty"`
+}
+
+// annotations validates and returns the body's reference and metadata. key is nil if the request has no API key.
+func (b *HoldBody) annotations(key *rest.Key) (order.Annotations, error) {
+	var f problem.FieldErrors
+	a := rest.CheckAnnotations(&f, "", b.Reference, b.Metadata)
+	switch {
+	case len(f) > 0:
+		return a, problem.Validation(f...)
+	case key == nil && !a.IsZero():
+		return a, rest.AnnotationsNeedKey()
+	}
+	return a, nil
 }
 
 type buyerBody struct {

@@ -66,5 +66,8 @@ func (s *Server) replayOrReject(w http.ResponseWriter, r *http.Request, ev *rest
 		return err
 	}
 	done.warnings = c.limitWarnings(ev, nil)
+	if err := s.annotate(r, &done, &body, c.key); err != nil {
+		return err
+	}
 	return s.writeHold(w, r, ev, done)
 }

@@ -25,7 +25,8 @@ const referenceMax = 64 // characters
 func (b *PaymentBody) checkDesk(f *problem.FieldErrors) {
 	if rest.StringValue(b.Provider) != order.Desk {
 		if b.Method != "" || b.Reference != "" || b.Reason != "" {
-			f.Add("/provider", "Only the provider desk takes method, reference and reason.")
+			f.Add("/provider", "Only the provider desk takes method, reference and reason. For a payment in your own shop, "+
+				"name one of the node's external_providers.")
 		}
 		return
 	}

@@ -24,6 +24,7 @@ func errNoMail(why string) error {
 	return problem.New(problem.MailRefused, map[string]string{
 		"off":        "This shop sends no mail. Save the tickets from the order's page.",
 		"no-address": "The order has no e-mail address. Support can add one.",
+		"external":   "The order was paid in the seller's own shop, which sends its mails.",
 		"no-tickets": "The order has no valid tickets.",
 	}[why]).With("reason", why)
 }
@@ -67,6 +68,8 @@ func (s *Server) MailOrder(w http.ResponseWriter, r *http.Request) error {
 		return errNoMail("no-address")
 	case a == mail.NoTickets:
 		return errNoMail("no-tickets")
+	case a == mail.Withheld:
+		return errNoMail("external")
 	case a.Wait() > 0:
 		return problem.New(problem.RateLimited,
 			"The tickets were mailed several times already. Look in the spam folder, or try "+

@@ -3,15 +3,12 @@ package orders
 import (
 	"context"
 	"net/http"
-	"net/mail"
 	"time"
 
 	"github.com/google/uuid"
 
 	"ticketrush/ledger"
 	"ticketrush/stockd/internal/rest"
-	"ticketrush/stockd/internal/rest/problem"
-	"ticketrush/stockd/locale"
 	"ticketrush/stockd/order"
 	"ticketrush/stockd/stock"
 )
@@ -22,6 +19,10 @@ type paymentDoc struct {
 	State    string `json:"state"`
 	Attempt  int32  `json:"attempt"`
 	PayURL   string `json:"pay_url,omitempty"`
+
+	// These fields are for external payments.
+	Reference  string `json:"reference,omitempty"`
+	OrderState string `json:"order_state,omitempty"` // set in the response that records the payment
 }
 
 // OrderDoc is the JSON form of an order.
@@ -47,10 +48,33 @@ type OrderDoc struct {
 	RefundsUntil  string         `json:"refunds_until,omitempty"`
 	Offer         *seatOfferDoc  `json:"offer,omitempty"`
 	Mail          *mailDoc       `json:"mail,omitempty"`
+	order.Annotations
 }
 
 func paymentOf(p *ledger.Payment) paymentDoc {
-	return paymentDoc{rest.PrefixPayment + p.ID.String(), p.Provider, p.State, p.Attempt, p.PayUrl}
+	doc := paymentDoc{ID: rest.PrefixPayment + p.ID.String(), Provider: p.Provider, State: p.State, Attempt: p.Attempt,
+		PayURL: p.PayUrl}
+	if p.External {
+		doc.Reference = p.ProviderRef
+	}
+	return doc
+}
+
+func annotationsOf(o *ledger.Order) order.Annotations {
+	return order.Annotations{Reference: o.Reference, Metadata: o.Metadata}
+}
+
+// visibleAnnotations returns an order's reference and metadata if the request may see them.
+func (s *Server) visibleAnnotations(r *http.Request, key *rest.Key, ev *rest.Event,
+	o *ledger.Order) (order.Annotations, error) {
+	a := annotationsOf(o)
+	if a.IsZero() {
+		return a, nil
+	}
+	if may, err := s.MayAnnotate(r, key, ev); !may {
+		return order.Annotations{}, err
+	}
+	return a, nil
 }
 
 // orderDoc returns the buyer's view of an order, including its refunds and any offer of replacement seats. The caller
@@ -118,99 +142,10 @@ func (s *Server) writeOrder(w http.ResponseWriter, r *http.Request, key *rest.Ke
 	if doc.Token, _, err = s.orderToken(r, key, ev, o.ID); err != nil {
 		return err
 	}
+	if doc.Annotations, err = s.visibleAnnotations(r, key, ev, o); err != nil {
+		return err
+	}
 	return rest.WriteJSON(w, status, doc)
-}
-
-// OrderBody is the body of a request that opens an order.
-type OrderBody struct {
-	Buyer *struct {
-		Name     *rest.Text `json:"name,omitempty"`
-		Email    *string    `json:"email,omitempty"`
-		Language *string    `json:"language,omitempty"`
-	} `json:"buyer,omitempty"`
-}
-
-func (b *OrderBody) check() error {
-	if b.Buyer == nil {
-		return nil
-	}
-	var f problem.FieldErrors
-	if rest.ValueOr(b.Buyer.Name, "").Length() > rest.NameMax {
-		f.Add("/buyer/name", "Must have at most %d characters.", rest.NameMax)
-	}
-	if email := rest.StringValue(b.Buyer.Email); email != "" {
-		if a, err := mail.ParseAddress(email); err != nil || a.Address != email || len(email) > 254 {
-			f.Add("/buyer/email", "This is not an e-mail address.")
-		}
-	}
-	if len(f) > 0 {
-		return problem.Validation(f...)
-	}
-	return nil
-}
-
-// OpenOrder handles POST /v1/holds/{id}/order.
-func (s *Server) OpenOrder(w http.ResponseWriter, r *http.Request) error {
-	view, ev, key, err := s.FindHold(r)
-	if err != nil {
-		return err
-	}
-	var body OrderBody
-	if err := rest.DecodeBody(w, r, &body, true); err != nil {
-		return err
-	}
-	if err := body.check(); err != nil {
-		return err
-	}
-	var language string
-	if body.Buyer != nil { // not fingerprinted, because a retry may come from a page in another language
-		language, body.Buyer.Language = rest.StringValue(body.Buyer.Language), nil
-	}
-	req, err := rest.IdempotentRequest(r, rest.HoldScope(view.ID), "order.open", view.ID.String(), body)
-	if err != nil {
-		return err
-	}
-	open := order.OpenRequest{
-		ID:      stock.NewCoordinatedID(stock.CoordinatorOf(view.ID), req.Scope, req.Key, "order"),
-		Request: req, Hold: view, Lines: ev.OrderLines(view.Seats), Currency: ev.Currency, ClientIP: s.ClientIP(r),
-		Brief: true,
-	}
-	if body.Buyer != nil {
-		open.Name, open.Email = rest.ValueOr(body.Buyer.Name, "").String(), rest.StringValue(body.Buyer.Email)
-		open.Language = string(locale.Match(language, r.Header.Get("Accept-Language")))
-	}
-	by := s.HoldCredential(r, key)
-	// Record the origin first, so that the retry of an interrupted request finds it.
-	if err := s.RecordOrigin(r.Context(), open.ID, by.KeyID()); err != nil {
-		return err
-	}
-	o, a, err := s.Orders.Open(r.Context(), open)
-	if err != nil {
-		return err
-	}
-	if a.Code != stock.CodeOK && a.Code != stock.CodeReplay {
-		if a.Hold == nil {
-			a.Hold = &view
-		}
-		return rest.StockProblem(ev, a, "order")
-	}
-	s.AuditStaff(r, by, "order.open", rest.PrefixOrder+o.ID.String(), "")
-	doc, err := s.orderDoc(r.Context(), ev, &o)
-	if err != nil {
-		return err
-	}
-	if by, err = s.EffectiveCredential(r.Context(), by, o.ID); err != nil {
-		return err
-	}
-	var until time.Time
-	doc.Token, until = s.IssueToken(by, order.PurposeOrder, o.ID, s.AccessExpiry(ev))
-	s.SetTokenCookie(w, r, doc.ID, doc.Token, until)
-	w.Header().Set("Location", "/v1/orders/"+doc.ID)
-	if a.Code == stock.CodeReplay {
-		rest.MarkReplayed(w)
-		return rest.WriteJSON(w, http.StatusOK, doc)
-	}
-	return rest.WriteJSON(w, http.StatusCreated, doc)
 }
 
 // GetOrder handles GET /v1/orders/{id}.
@@ -246,6 +181,9 @@ func (s *Server) readOrder(w http.ResponseWriter, r *http.Request) (_ *ledger.Or
 		return nil, doc, err
 	}
 	if doc.Mail, err = s.mailOf(r.Context(), o, key); err != nil {
+		return nil, doc, err
+	}
+	if doc.Annotations, err = s.visibleAnnotations(r, key, ev, o); err != nil {
 		return nil, doc, err
 	}
 	var until time.Time

@@ -17,6 +17,12 @@ type PaymentBody struct {
 	Method    string    `json:"method,omitempty"`
 	Reference rest.Text `json:"reference,omitempty"`
 	Reason    rest.Text `json:"reason,omitempty"`
+	Paid      bool      `json:"paid,omitempty"`
+	Amount    *int64    `json:"amount,omitempty"`
+}
+
+func (b *PaymentBody) external() externalPayment {
+	return externalPayment{rest.StringValue(b.Provider), string(b.Reference), b.Paid, b.Amount}
 }
 
 var (
@@ -26,25 +32,38 @@ var (
 	localPath = regexp.MustCompile(`^/([^/\\[:cntrl:]][^[:cntrl:]]*)?$`)
 )
 
-func (b *PaymentBody) check() error {
+func (b *PaymentBody) check(external bool) error {
 	var f problem.FieldErrors
-	if !ProviderNamePattern.MatchString(rest.StringValue(b.Provider)) {
-		f.Add("/provider", "Name a payment provider, for example sandbox.")
+	if external {
+		if b.external().check(&f); b.ReturnURL != nil || b.Method != "" || b.Reason != "" {
+			f.Add("/provider", "An external provider takes no return_url, method or reason.")
+		}
+	} else {
+		b.checkBuiltIn(&f)
 	}
-	if u := rest.StringValue(b.ReturnURL); b.ReturnURL != nil && (len(u) > 500 || !localPath.MatchString(u)) {
-		f.Add("/return_url", "Must be a path on the shop's own site, of at most 500 bytes.")
-	}
-	b.checkDesk(&f)
 	if len(f) > 0 {
 		return problem.Validation(f...)
 	}
 	return nil
 }
 
+func (b *PaymentBody) checkBuiltIn(f *problem.FieldErrors) {
+	if b.Paid || b.Amount != nil {
+		f.Add("/provider", "Only one of the node's external_providers takes paid and amount.")
+	}
+	if !ProviderNamePattern.MatchString(rest.StringValue(b.Provider)) {
+		f.Add("/provider", "Name a payment provider, for example sandbox.")
+	}
+	if u := rest.StringValue(b.ReturnURL); b.ReturnURL != nil && (len(u) > 500 || !localPath.MatchString(u)) {
+		f.Add("/return_url", "Must be a path on the shop's own site, of at most 500 bytes.")
+	}
+	b.checkDesk(f)
+}
+
 // StartPayment handles POST /v1/orders/{id}/payments.
 func (s *Server) StartPayment(w http.ResponseWriter, r *http.Request) error {
 	start := s.Now()
-	o, _, key, err := s.Order(r, rest.ScopeBoxOffice)
+	o, ev, key, err := s.Order(r, rest.ScopeBoxOffice)
 	if err != nil {
 		return err
 	}
@@ -52,7 +71,8 @@ func (s *Server) StartPayment(w http.ResponseWriter, r *http.Request) error {
 	if err := rest.DecodeBody(w, r, &body, false); err != nil {
 		return err
 	}
-	if err := body.check(); err != nil {
+	external := s.OwnShop.IsExternal(rest.StringValue(body.Provider))
+	if err := body.check(external); err != nil {
 		return err
 	}
 	req, err := rest.IdempotentRequest(r, rest.OrderScope(o.ID), "payment.start", o.ID.String(), body)
@@ -69,6 +89,8 @@ func (s *Server) StartPayment(w http.ResponseWriter, r *http.Request) error {
 		return s.payAtDesk(w, r, o, key, &body, req.Key, dry)
 	case dry:
 		return problem.InvalidField("dry_run", "Only the provider desk has a dry run.")
+	case external:
+		return s.payExternally(w, r, ev, o, &body, req)
 	}
 	if s.Now().Sub(start) > order.AskedMax {
 		return order.ErrBusy

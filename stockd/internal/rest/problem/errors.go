@@ -10,6 +10,7 @@ import (
 	"ticketrush/stockd/chart"
 	"ticketrush/stockd/node"
 	"ticketrush/stockd/order"
+	"ticketrush/stockd/order/steps"
 )
 
 // From converts err to a problem. An unknown error becomes an Internal problem, and its message is not sent.
@@ -22,7 +23,8 @@ func From(err error) *Problem {
 	if errors.Is(err, ledger.ErrHalted) {
 		return SalesHalted().WithCause(err)
 	}
-	for _, of := range []func(error) *Problem{orderProblem, paymentProblem, ticketProblem, chartProblem} {
+	for _, of := range []func(error) *Problem{orderProblem, paymentProblem, externalProblem, ticketProblem,
+		chartProblem} {
 		if p := of(err); p != nil {
 			return p.WithCause(err)
 		}
@@ -30,6 +32,9 @@ func From(err error) *Problem {
 	var moving *node.ErrMoving
 	advice := "Retry the request with the same key."
 	switch {
+	case errors.Is(err, ledger.ErrNotFinalized):
+		p = New(UpgradePending, "Older nodes would mishandle this feature. The operator enables it by upgrading all nodes "+
+			"and running `stockd migrate --finalize`.")
 	case errors.As(err, &moving), errors.Is(err, node.ErrFailed),
 		errors.Is(err, node.ErrStopped), errors.Is(err, order.ErrBusy):
 		p = New(SegmentMoving, advice).WithRetryAfter(movingRetry)
@@ -100,6 +105,27 @@ func paymentProblem(err error) *Problem {
 	case errors.Is(err, order.ErrNoPayments):
 		return New(Overloaded, "The payment provider is unavailable. Your seats remain held: retry shortly with the same "+
 			"key.").WithRetryAfter(Jitter(paymentRetry))
+	}
+	return nil
+}
+
+// externalProblem converts an error from recording an external payment or its outcome. It returns nil for other errors.
+func externalProblem(err error) *Problem {
+	switch {
+	case errors.Is(err, steps.ErrReferenceTaken):
+		return New(ReferenceTaken, "A payment at this provider already has this reference. Nothing was changed. To retry a "+
+			"request, send its Idempotency-Key again; to report that payment's outcome, use POST /v1/payment-outcomes.")
+	case errors.Is(err, steps.ErrHoldEnded):
+		return New(HoldExpired, "The hold has expired or was released.")
+	case errors.Is(err, steps.ErrPaymentKeyReused):
+		return New(KeyReused, "This key was used for a different payment of the order.")
+	case errors.Is(err, steps.ErrNoPayment):
+		return New(NotFound, "No external payment at this provider has this reference.")
+	case errors.Is(err, steps.ErrNoRefund):
+		return InvalidField("/refund", "The payment has no such refund.")
+	case errors.Is(err, steps.ErrWrongAmount):
+		return New(PaymentMismatch, "The amount is not that of the payment or refund. Nothing was changed. For a partial "+
+			"refund, create the refund first, and name it in refund.")
 	}
 	return nil
 }
