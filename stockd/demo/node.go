@@ -82,7 +82,6 @@ func (d *Demo) startNode(i int) (*child, error) {
 		// address.
 		"lanes":   "1", // fewer, larger batches, because everything shares one machine
 		"sandbox": "true", "reads_per_second": "1000.0", "writes_per_second": "1000.0", "payment_deadline": quote("5m"),
-		"external_providers": `["shop"]`,
 	}
 	maps.Copy(settings, d.mail.settings)
 	maps.Copy(settings, d.options.NodeSettings(i))

@@ -184,6 +184,14 @@ func (n areaWorld) Gather(_ context.Context, a owner.Area) (whole bool) {
 	return g.complete
 }
 
+// AreaOf returns the primary segment of the area that a segment belongs to. It returns false for numbered seats.
+func (n *Node) AreaOf(event stock.EventID, no stock.SegmentNo) (primary stock.SegmentNo, ok bool) {
+	if e, ok := n.eventByNumber(n.ctx, event); ok && e.Segment(no) != nil && e.Segment(no).Area {
+		return e.Segment(no).Home, true
+	}
+	return 0, false
+}
+
 // DoInArea creates a hold in a general admission area that may be sharded over several segments; see owner.Area. The
 // home parameter is the area's first segment, and command builds the hold command for whichever segment is tried. While
 // part of the area is unreachable, DoInArea returns *ErrMoving instead of reporting that nothing is free.

@@ -81,6 +81,13 @@ func (w stepsWorld) BestSegments(event stock.EventID, ask stock.Ask) []stock.Seg
 	return nil
 }
 
+func (w stepsWorld) AreaOf(event stock.EventID, no stock.SegmentNo) (stock.SegmentNo, bool) {
+	if areas, ok := w.stock.(steps.Areas); ok {
+		return areas.AreaOf(event, no)
+	}
+	return 0, false
+}
+
 func (w stepsWorld) Provider(name string) (steps.Provider, error) { return w.provider(name) }
 
 func (w stepsWorld) CreatePayment(ctx context.Context, o *steps.Order, p *steps.Payment, returnURL string) error {
@@ -126,6 +133,7 @@ func (w stepsWorld) Hold(ctx context.Context, id uuid.UUID) (steps.Hold, error) 
 	row, seats, err := w.HoldByID(ctx, id)
 	hold := steps.Hold{Held: row.State == stock.HoldHeld, Quotas: row.Quotas}
 	for _, seat := range seats { // a seat of this hold can be sold only to its order
+		hold.Seats = append(hold.Seats, seat.HeldSeat)
 		if seat.State == stock.Sold {
 			hold.Sold++
 		}

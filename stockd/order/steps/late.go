@@ -138,22 +138,22 @@ func (s Steps) pinAndDecideLate(ctx context.Context, o *Order, l *LatePayment) e
 	return errNoSeats
 }
 
-// reholdOriginalSeats holds the order's original seats again, attaches the new hold to the order and marks the order
-// paid. It returns errNoSeats if any of the seats is unavailable.
+// reholdOriginalSeats holds the order's original seats again, or as many units of the same areas. It attaches the new
+// hold to the order and marks the order paid. It returns errNoSeats if any of the seats is unavailable.
 func (s Steps) reholdOriginalSeats(ctx context.Context, o *Order, l *LatePayment, original *Hold) (err error) {
 	var hold uuid.UUID
-	if segments := o.Segments(); len(segments) == 1 {
-		ask := stock.Ask{Seats: seatRequests(o.Lines), Allocations: original.allocations}
-		hold, _, err = s.holdInSegment(ctx, o, segments[0], "same", ask, quotasFor(original, o.Lines), s.LateHold)
-	} else {
-		hold, err = s.holdAcrossSegments(ctx, o, segments, original)
-	}
-	if err != nil {
-		return err
-	}
 	var seats []stock.SeatID
 	for _, line := range o.Lines {
 		seats = append(seats, line.Seat)
+	}
+	if parts := s.partsOf(o); len(parts) == 1 && !parts[0].area {
+		ask := stock.Ask{Seats: seatRequests(o.Lines), Allocations: original.allocations}
+		hold, _, err = s.holdInSegment(ctx, o, parts[0].segment, "same", ask, quotasFor(original, o.Lines), s.LateHold)
+	} else if hold, err = s.holdAcrossSegments(ctx, o, parts, original); err == nil {
+		err = s.replaceUnits(ctx, hold, parts, seats)
+	}
+	if err != nil {
+		return err
 	}
 	adopted, err := s.LateAdopt(ctx, o.ID, o.Attempt, hold, seats, s.Now())
 	if err != nil {
@@ -231,25 +231,6 @@ func holdError(answer stock.Answer, err error) error {
 		return errNoSeats
 	}
 	return nil
-}
-
-// holdAcrossSegments atomically holds the order's original seats in several segments.
-func (s Steps) holdAcrossSegments(ctx context.Context, o *Order, segments []stock.SegmentNo,
-	original *Hold) (uuid.UUID, error) {
-	id, request := lateHoldID(o, segments[0], "legs")
-	wide := stock.WideHold{ID: id, Event: o.Event, Segments: segments, Quantity: int32(len(o.Lines)), Request: request,
-		Quotas: quotasFor(original, o.Lines)}
-	var legs []stock.Command
-	for _, no := range segments {
-		lines := slices.DeleteFunc(slices.Clone(o.Lines), func(l Line) bool { return l.Seat.Segment() != no })
-		legs = append(legs, stock.Command{Kind: stock.KindLeg, Event: o.Event, Segment: no, Hold: id,
-			Ask: stock.Ask{Seats: seatRequests(lines), Allocations: original.allocations}, Quotas: quotasFor(original, lines)})
-	}
-	answer, err := s.HoldWide(ctx, wide, legs, s.LateHold)
-	if err == nil && answer.Code == stock.CodeReplay {
-		return id, nil // an earlier call created the hold; the ledger checks that it is still valid
-	}
-	return id, holdError(answer, err)
 }
 
 // offerOtherSeats holds seats that are at least as good as the original ones, adjacent if possible, and offers them at
