@@ -4,6 +4,7 @@ package browser
 
 import (
 	"context"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -50,6 +51,10 @@ func TestWalk(t *testing.T) {
 	cleo.enterWithoutJavaScript()
 }
 
+// strictPolicy allows only the site's own files, and the page's inline script and style by their hashes.
+var strictPolicy = regexp.MustCompile(
+	`^default-src 'none'; script-src 'self' 'sha256-[^']+'; style-src 'self' 'sha256-[^']+';`)
+
 func (f *fan) waitInQueue(demo demoInfo) {
 	f.t.Helper()
 	f.do("open the shop", chromedp.Navigate(demo.Site+"/buy/"))
@@ -64,8 +69,7 @@ func (f *fan) waitInQueue(demo demoInfo) {
 		f.t.Logf("the waiting page took %.0f bytes", n)
 	}
 	policy := fetchHeader(f.t, demo.Site+"/buy/").Get("Content-Security-Policy")
-	if !strings.HasPrefix(policy, "default-src 'none'; script-src 'self'; style-src 'self';") ||
-		strings.Contains(policy, "unsafe") {
+	if !strictPolicy.MatchString(policy) || strings.Contains(policy, "unsafe") {
 		f.t.Errorf("the room's policy is %q", policy)
 	}
 	f.do("think about giving up", clickOption("#leave"), visible("#leave-dialog"))
