@@ -26,6 +26,7 @@ const (
 type storefront struct {
 	urls       []string // buyers are spread over these
 	event, key string
+	external   bool // buyers pay in a shop of their own, which confirms their holds
 }
 
 // buyer makes whole purchases. It sends the same requests to every shop, and so does not use long polling.
@@ -51,8 +52,8 @@ func (b buyer) call(ctx context.Context, method, path, body string, header ...st
 		}
 		req.Header = http.Header{"Content-Type": {"application/json"}, "Accept": {"application/json"},
 			"Idempotency-Key": {key}}
-		if header != nil {
-			req.Header.Set(header[0], header[1])
+		for pair := range slices.Chunk(header, 2) {
+			req.Header.Set(pair[0], pair[1])
 		}
 		resp, err := b.client.Do(req)
 		if err != nil {
@@ -79,6 +80,9 @@ func (b buyer) purchase(ctx context.Context, s storefront, number int64) error {
 		"Authorization", "Bearer "+s.key)
 	if err != nil {
 		return err
+	}
+	if s.external {
+		return b.confirm(ctx, s, hold, number)
 	}
 	order, err := b.call(ctx, http.MethodPost, "/v1/holds/"+hold.ID+"/order",
 		fmt.Sprintf(`{"buyer":{"name":"Buyer","email":"b%d@example.org"}}`, number), "X-Hold-Token", hold.Token)

@@ -43,6 +43,7 @@ func Purchases(ctx context.Context, o Options, out io.Writer) (err error) {
 	starts := []func() (seller, error){
 		func() (seller, error) { return startCluster(ctx, o, o.Stockd, oneName, 1, 21100) },
 		func() (seller, error) { return startCluster(ctx, o, o.Stockd, threeName, 3, 21200) },
+		func() (seller, error) { return startExternalSeller(ctx, o, 21500) },
 		func() (seller, error) {
 			return startPeer(ctx, shopName, Peer{Design: "shop", Listen: "127.0.0.1:21303", Connections: shopPoolSize}, "")
 		},
@@ -117,6 +118,9 @@ func compareSellers(ctx context.Context, o Options, out io.Writer, all []seller,
 func runPurchases(ctx context.Context, client *http.Client, s seller, n, buyers int) (trial, error) {
 	cpu, begin := processorTime(s.pids()), time.Now()
 	durations, err := buy(ctx, client, s.storefront(), n, buyers)
+	if err == nil && s.storefront().external {
+		err = awaitIssued(ctx, s.DSN())
+	}
 	return trial{rate: float64(n) / time.Since(begin).Seconds(), p50: durations[n/2], p99: durations[n*99/100],
 		cpu: (processorTime(s.pids()) - cpu).Seconds() * 1000 / float64(n)}, err
 }
