@@ -125,6 +125,7 @@ func TestAPIDocExamplesRun(t *testing.T) {
 	t.Parallel()
 	t.Run("api.md", func(t *testing.T) { runExamples(t, docPath, 10) })
 	t.Run("quick-start.md", func(t *testing.T) { runExamples(t, "../../docs/own-shop/quick-start.md", 7) })
+	t.Run("checkout.md", func(t *testing.T) { runExamples(t, "../../docs/own-shop/checkout.md", 9) })
 }
 
 // runExamples runs a page's examples on a new node. minExamples guards against code blocks that are not recognized.
@@ -138,7 +139,7 @@ func runExamples(t *testing.T, path string, minExamples int) {
 	if len(list) < minExamples {
 		t.Fatalf("found only %d examples", len(list))
 	}
-	c := newCluster(t, 1)
+	c := newCluster(t, 1, "STOCKD_EXTERNAL_PROVIDERS=shop")
 	values := map[string]string{"api_key": opsKey}
 	r, _ := http.NewRequest(http.MethodGet, "/", http.NoBody)
 	c.visitor(1)(r)
