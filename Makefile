@@ -10,7 +10,7 @@ SQLC := CGO_ENABLED=0 $(GO) tool -modfile=scripts/tools/go.mod sqlc
 TEST_FLAGS ?= -timeout 25m
 PKG = ./...
 
-.PHONY: help docs demo test test-short browser browser-walk screenshot race race-core check bench load sim sim-room mutants chaos bots fuzz generate build package clean postgres nginx dokuwiki freeze-schema
+.PHONY: help docs demo example test test-short browser browser-walk screenshot race race-core check bench load sim sim-room mutants chaos bots fuzz generate build package clean postgres nginx dokuwiki freeze-schema
 
 help: ## Show the targets.
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | awk -F':.*## ' '{printf "  make %-13s %s\n", $$1, $$2}'
@@ -37,6 +37,10 @@ dokuwiki: ## Install Debian's DokuWiki and PHP, the unmodified site of the brows
 
 demo: postgres build ## Run a complete local deployment; RUSH=1 adds simulated buyers and reconciles, BOTS=1 adds a bot farm.
 	bin/stockd demo $(if $(RUSH),--rush) $(if $(BOTS),--bots) $(DEMO_FLAGS)
+
+example: postgres build ## Run the example of a shop with its own checkout, behind a local deployment.
+	$(GO) build -o bin/example-shop ./examples/shop
+	bin/example-shop
 
 test: postgres nginx ## Run all tests against a private Postgres; PKG=./stockd/stock selects packages.
 	PKG="$(PKG)" scripts/test.sh $(TEST_FLAGS)

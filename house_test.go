@@ -55,6 +55,7 @@ var allowed = map[string][]string{
 	"caddymodule/page":      {"stockd/textfile", "stockd/locale"},
 	"caddymodule/botfilter": {},
 	"charts":                {},
+	"examples/shop":         {"client/shop", "stockd/demo"},
 	"charts/arena":          {"stockd/chart"},
 	"internal/admission":    {"stockd/stock"},
 	"internal/placement":    {"stockd/returns", "stockd/stock"},

@@ -41,6 +41,7 @@ var layers = map[string]layer{
 	"stockd/internal": wiring,
 	"stockd/serve":    wiring,
 	"test":            wiring,
+	"examples":        wiring,
 }
 
 func layerOf(dir string) layer {

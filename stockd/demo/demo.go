@@ -159,8 +159,11 @@ func (d *Demo) startSite(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("start the shop: %w", err)
 	}
-	d.site = &http.Server{Handler: site.Handler(site.Config{Room: d.options.Room, Event: d.options.Event,
-		API: "http://" + d.nodeAddr(0, d.ports.API)}), ReadHeaderTimeout: 10 * time.Second}
+	d.site = &http.Server{Handler: d.options.Site, ReadHeaderTimeout: 10 * time.Second}
+	if d.site.Handler == nil {
+		d.site.Handler = site.Handler(site.Config{Room: d.options.Room, Event: d.options.Event,
+			API: "http://" + d.nodeAddr(0, d.ports.API)})
+	}
 	d.watching.Go(func() {
 		if err := d.site.Serve(l); !errors.Is(err, http.ErrServerClosed) {
 			d.reportFailure(fmt.Errorf("the shop's server stopped: %w", err))

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net/http"
 	"os"
 	"time"
 )
@@ -54,6 +55,8 @@ type Options struct {
 	Ledger string
 	// Migrate creates the ledger's schema. Default: this version's migrations.
 	Migrate func(ctx context.Context, dsn string) error
+	// Site is the site behind the edge. Default: the included storefront.
+	Site http.Handler
 	// Setup puts the event on sale through the API, once the nodes are ready. Optional.
 	Setup func(ctx context.Context, target SetupTarget) error
 	// Out receives a progress line for each step. Default: io.Discard.
