@@ -91,6 +91,22 @@ func (c *checker) adopted(id uuid.UUID, code int32) {
 	}
 }
 
+// checkSameStock checks that a late payment has taken, without an offer, only its original seats or units of the same
+// areas (M2). The lines are the order's previous ones, sorted by seat.
+func (c *checker) checkSameStock(id uuid.UUID, lines []stock.OrderLine) {
+	l := c.w.ledger
+	o := l.orders[id]
+	for i, line := range sortedLines(o) {
+		had := l.segments[segmentKey{o.Event, lines[i].Seat.Segment()}]
+		has := l.segments[segmentKey{o.Event, line.Seat.Segment()}]
+		if had.area && had.home == has.home {
+			c.w.seen[SawLateUnit]++
+		} else if line.Seat != lines[i].Seat {
+			c.w.fail("M2: order %.8v, which was paid late, gets seat %d instead of %d", id, line.Seat, lines[i].Seat)
+		}
+	}
+}
+
 // checkRefundsSent checks that an order leaves the refunding state only after the provider has sent all of its refunds
 // (M1).
 func (c *checker) checkRefundsSent(id uuid.UUID) {
@@ -106,9 +122,13 @@ func (c *checker) checkRefundsSent(id uuid.UUID) {
 	}
 }
 
-// checkJobs checks that no outbox job voids a late payment while its order is still looking for seats (M2).
+// checkJobs checks that no outbox job voids a late payment while its order is still looking for seats (M2), and that
+// none calls an external provider (X1).
 func (c *checker) checkJobs(jobs []Job) {
 	for _, job := range jobs {
+		if p := c.w.ledger.payments[job.Payment]; p != nil && p.External {
+			c.w.fail("X1: job %s would call the shop's provider", job.Dedup)
+		}
 		if r := c.w.ledger.lates[job.Payment]; job.Topic == steps.TopicVoid && r != nil && r.Open() {
 			c.w.fail("M2: the payment of order %.8v is being voided while it needs seats", r.Order)
 		}
@@ -154,11 +174,11 @@ func (c *checker) pendingPayments() string {
 			return "outbox job " + job.Dedup[:16] + " is in progress"
 		}
 	}
-	return ""
+	return c.pendingShopWork()
 }
 
-// overpayments returns, for each order, the provider's balance minus the price of the order's unrefunded tickets. A
-// negative value is an underpayment.
+// overpayments returns, for each order, the balance at the provider and the shop minus the price of the order's
+// unrefunded tickets. A negative value is an underpayment.
 func (c *checker) overpayments() map[uuid.UUID]int64 {
 	l := c.w.ledger
 	due := map[uuid.UUID]int64{}
@@ -167,6 +187,7 @@ func (c *checker) overpayments() map[uuid.UUID]int64 {
 			due[p.OrderID] += p.balance()
 		}
 	}
+	c.addShopBalances(due)
 	for id, o := range l.orders {
 		for i, line := range o.Lines {
 			if o.State == steps.Issued && !o.ended(i) {

@@ -177,7 +177,7 @@ func (c *client) sendOnce(cmd stock.Command, then func(t response, sent time.Dur
 // serve executes a client's command. New holds go through package placement, except those that list several segments.
 func (p *process) serve(cmd stock.Command, then func(response)) {
 	if request, wide := p.w.wides[cmd.Hold]; wide {
-		p.respond(then, func(_ context.Context, t *task) (stock.Answer, error) { return t.serveWide(request, cmd) })
+		p.respond(then, func(ctx context.Context, t *task) (stock.Answer, error) { return t.serveWide(ctx, request, cmd) })
 		return
 	}
 	if cmd.Kind == stock.KindHold {
@@ -211,6 +211,10 @@ func (c *client) useHold(cmd stock.Command, view *stock.HoldView) {
 			c.sendOnce(cmd, func(response, time.Duration) {}) // replay the request to check the remaining TTL
 		case 4:
 		default:
+			if c.w.shop != nil && !c.w.chance(3) {
+				c.w.shop.checkOut(c, &hold)
+				return
+			}
 			c.order(change, &hold)
 		}
 	})
@@ -224,6 +228,10 @@ func (c *client) order(change stock.Command, hold *stock.HoldView) {
 		open.Lines = append(open.Lines, stock.OrderLine{Seat: seat.Seat, Type: seat.Type,
 			Face: 1000 + int64(seat.Category)*500, Fee: 90, Tax: 7})
 	}
+	var total int64
+	for _, line := range open.Lines {
+		total += line.Face + line.Fee + line.Tax
+	}
 	change.Kind, change.NewOrder, change.Order = stock.KindOrder, open, id
 	c.send(change, func(t response, _ time.Duration) {
 		if t.problem != owner.ProblemNone || t.Code != stock.CodeOK && t.Code != stock.CodeReplay {
@@ -233,6 +241,10 @@ func (c *client) order(change stock.Command, hold *stock.HoldView) {
 			cancel := stock.Command{Kind: stock.KindRelease, Event: hold.Event, Segment: hold.Segment, Hold: hold.ID,
 				Order: id, Request: c.request()}
 			c.send(cancel, func(response, time.Duration) {})
+			return
+		}
+		if c.w.shop != nil && c.w.chance(2) {
+			c.w.shop.pay(&checkout{client: c, hold: *hold, order: id, total: total}, c.w.chance(3))
 			return
 		}
 		c.pay(id, 0)

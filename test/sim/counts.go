@@ -151,6 +151,17 @@ const (
 	SawRecordReplayed
 	SawEventSoldOut
 	SawStaleSoldOut
+	SawLateUnit
+	SawExternalOpened
+	SawExternalEnded
+	SawExternalEndedWide
+	SawExternalAdded
+	SawExternalRetry
+	SawReferenceTaken
+	SawOutcomeBeforePin
+	SawOutcomeConflict
+	SawShopRefunded
+	SawShopRefundedAll
 	numScenarios
 )
 
@@ -201,7 +212,10 @@ var scenarioNames = [numScenarios]string{
 	"payment event applied after the halt", "evidence stored", "recovery", "lost sale in a survivor's memory",
 	"lost sale whose hold survived", "seat rejected by the quarantine", "seat held after a loss",
 	"party split over segments", "result replayed from the ledger", "whole event sold out",
-	"sold out reported after a return",
+	"sold out reported after a return", "late order has a new unit of its area",
+	"external payment for a hold", "external payment for an ended hold", "external payment for an ended wide hold",
+	"external payment for an order", "shop retry", "reference in use", "outcome before the pin", "conflicting outcome",
+	"refund sent by the shop", "whole payment returned by the shop",
 }
 
 func (s Scenario) String() string { return scenarioNames[s] }

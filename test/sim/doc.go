@@ -12,6 +12,7 @@
 //   - share.go, wide.go, placement.go: sharded areas, multi-segment holds, and the backend of package placement
 //   - task.go, sale.go, orders.go, refund.go, sweep.go: order workflows and their background workers
 //   - client.go, provider.go, fault.go: the buyers, the payment provider, and fault injection
+//   - shop.go, external.go: in every seventh seed, a shop with its own payment provider, and its requests
 //   - check*.go, counts.go: the invariants and the coverage counters
 //
 // Loss detection follows stockd/node step by step: server.go has the Postgres servers and connection epochs, session.go
@@ -31,6 +32,7 @@
 // package mutants injects the others into the product's code at build time.
 //
 // Not simulated: accounting postings (the provider's balance is compared with sales and refunds instead), disputes,
-// rejected refunds, HTTP, the waitlist, the state file, the quarantine of area units, adoption, and a second loss in
-// one run. Package ledger tests on a real server that concurrent transactions are equivalent to a serial order.
+// chargebacks, rejected refunds, HTTP, the waitlist, the state file, the quarantine of area units, adoption, and a
+// second loss in one run. Package ledger tests on a real server that concurrent transactions are equivalent to a serial
+// order.
 package sim

@@ -231,6 +231,7 @@ func (p *pair) compareRows() {
 	}
 	p.compareOutbox()
 	p.compareRefunds()
+	p.compareExternalRefunds()
 	p.compareGrants()
 }
 
@@ -339,25 +340,32 @@ func (p *pair) dump() (text string) {
 	}
 	list := strings.NewReplacer("{", "[", "}", "]", ",", " ")
 	p.rows(`SELECT id, state, try, legs::text, generation, quantity, deadline, max_expires_at, coalesce(remaining_ms,
-		-1), order_id, attempt, quota_seats::text FROM ledger.holds WHERE event = $1 ORDER BY id`, func(r *sql.Rows) error {
+		-1), order_id, attempt, quota_seats::text, ARRAY(SELECT unnest(ended_seats) ORDER BY 1)::text
+		FROM ledger.holds WHERE event = $1 ORDER BY id`, func(r *sql.Rows) error {
 		var id uuid.UUID
 		var ordered uuid.NullUUID
 		var state, try, generation, quantity, left, attempt int
 		var deadline, last time.Time
-		var legs, documents string
+		var legs, documents, ended string
 		err := r.Scan(&id, &state, &try, &legs, &generation, &quantity, &deadline, &last, &left,
-			&ordered, &attempt, &documents)
+			&ordered, &attempt, &documents, &ended)
 		if state == int(stock.HoldTrying) || state == int(stock.HoldDropped) { // these depend on each ledger's own clock
 			deadline, last = time.UnixMilli(0), time.UnixMilli(0)
 		}
 		if legs != "{}" && state == int(stock.HoldEnded) && quantity > 0 && p.hasSoldSeat(id) {
 			p.seen["wide sold"]++
 		}
-		line("hold %v state %d try %d legs %v gen %d quantity %d deadline %d max %d left %d order %v/%d documents %v\n", id,
-			state, try, list.Replace(legs),
-			generation, quantity, deadline.UnixMilli(), last.UnixMilli(), left, ordered.UUID, attempt, list.Replace(documents))
+		line("hold %v state %d try %d legs %v gen %d quantity %d deadline %d max %d left %d order %v/%d documents %v "+
+			"ended %v\n", id, state, try, list.Replace(legs), generation, quantity, deadline.UnixMilli(), last.UnixMilli(),
+			left, ordered.UUID, attempt, list.Replace(documents), list.Replace(ended))
 		return err
 	}, p.event)
+	return text + p.dumpOrders()
+}
+
+// dumpOrders formats the orders and payments in Postgres like Ledger.Dump.
+func (p *pair) dumpOrders() (text string) {
+	line := func(format string, args ...any) { text += fmt.Sprintf(format, args...) }
 	for _, id := range p.sim.sortedOrders(func(*Order) bool { return true }) {
 		o, err := p.db.OrderGet(p.ctx, id)
 		p.must(err)
@@ -376,10 +384,10 @@ func (p *pair) dump() (text string) {
 		slices.Sort(lines)
 		line("order %v hold %v state %v ver %d attempt %d total %d lines %v until %d\n", id, o.Hold, o.State,
 			o.Ver, o.Attempt, o.Total, strings.Join(lines, " "), until)
-		slices.SortFunc(o.Payments, func(a, b ledger.Payment) int { return cmp.Compare(a.Attempt, b.Attempt) })
+		slices.SortFunc(o.Payments, func(a, b ledger.Payment) int { return comparePayments(&a, &b) })
 		for _, pay := range o.Payments {
-			line("payment %d %s amount %d placed %v captured %d refunded %d\n", pay.Attempt, pay.State, pay.Amount, pay.Placed,
-				pay.Captured, pay.Refunded)
+			line("payment %d %s amount %d placed %v captured %d refunded %d external %v\n", pay.Attempt, pay.State,
+				pay.Amount, pay.Placed, pay.Captured, pay.Refunded, pay.External)
 		}
 	}
 	return text

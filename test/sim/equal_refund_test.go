@@ -77,11 +77,7 @@ func (p *pair) buyOrder(late bool) {
 	cmd.Order, cmd.Attempt = o.ID, o.Attempt
 	do(stock.KindPin)
 	if late {
-		fromPostgres, err := p.db.OrderExpire(p.ctx, o.ID, steps.Paying, o.Attempt, "", time.UnixMilli(now))
-		p.must(err)
-		simulated, err := p.sim.OrderExpire(o.ID, steps.Paying, o.Attempt, now)
-		p.must(err)
-		p.assertEqual("order expiry", fromPostgres, simulated)
+		p.expireOrder(o, now)
 		if cmd.Free = true; rapid.Bool().Draw(p.T, "unpinned") {
 			do(stock.KindUnpin)
 		}
@@ -95,6 +91,15 @@ func (p *pair) buyOrder(late bool) {
 			p.issue(o, now)
 		}
 	}
+}
+
+// expireOrder expires a paying order in both ledgers.
+func (p *pair) expireOrder(o *Order, now int64) {
+	fromPostgres, err := p.db.OrderExpire(p.ctx, o.ID, steps.Paying, o.Attempt, "", time.UnixMilli(now))
+	p.must(err)
+	simulated, err := p.sim.OrderExpire(o.ID, steps.Paying, o.Attempt, now)
+	p.must(err)
+	p.assertEqual("order expiry", fromPostgres, simulated)
 }
 
 func (p *pair) sortedRefunds() []Refund {

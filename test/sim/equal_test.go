@@ -39,6 +39,8 @@ type pair struct {
 	orders   []uuid.UUID
 	grants   []stock.Untaken
 	refs     []Payment
+	external []uuid.UUID // external payments
+	format   int32
 	sent     []*owner.Batch
 	sessions map[string]int64
 	ids      uint64
@@ -54,11 +56,12 @@ type heldBy struct {
 type stepMix int
 
 const (
-	allSorts      stepMix = iota
-	mostlyWide            // multi-segment holds
-	mostlyRefunds         // refunds, late payments and event cancellation
-	mostlyMoves           // allocation moves
-	mostlyHalts           // sales are halted and resumed
+	allSorts       stepMix = iota
+	mostlyWide             // multi-segment holds
+	mostlyRefunds          // refunds, late payments and event cancellation
+	mostlyMoves            // allocation moves
+	mostlyHalts            // sales are halted and resumed
+	mostlyExternal         // external payments
 )
 
 // hour is a time offset large enough to hide the difference between the two ledgers' clock readings.
@@ -155,8 +158,11 @@ func compareLedgers(t *testing.T, mostly stepMix, musts []string) {
 	testkit.CheckCovering(t, musts, seen, check)
 }
 
-// setFormat sets the format level in Postgres. No result depends on it, so the simulated ledger has none.
-func (p *pair) setFormat(level int32) { p.must(p.db.FormatSet(p.ctx, level)) }
+// setFormat sets the format level in Postgres. The simulated ledger has none: only external payments need a level.
+func (p *pair) setFormat(level int32) {
+	p.must(p.db.FormatSet(p.ctx, level))
+	p.format = level
+}
 
 func (p *pair) must(err error) {
 	p.Helper()
@@ -267,6 +273,10 @@ func (p *pair) step() {
 	switch what := rapid.IntRange(0, 30).Draw(p.T, "what"); {
 	case p.mostly == mostlyHalts && what%3 == 2:
 		p.haltedSteps()
+	case p.mostly == mostlyExternal && what%4 == 3:
+		p.postSaleStepAny()
+	case p.mostly == mostlyExternal && what%4 < 2:
+		p.externalStep()
 	case p.mostly == mostlyWide && what < 12:
 		p.wide()
 	case p.mostly == mostlyRefunds && what < 20:

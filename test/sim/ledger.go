@@ -48,6 +48,7 @@ type Ledger struct {
 	payments map[uuid.UUID]*Payment
 	byRef    map[string]uuid.UUID // payment IDs by provider reference
 	facts    map[string]int16     // result of each provider event, by its ID
+	outcomes map[string]uuid.UUID // the request that reported each outcome of an external payment
 	outbox   map[string]*Job      // by deduplication key
 	refunds  map[uuid.UUID]*Refund
 	lates    map[uuid.UUID]*steps.LatePayment // by payment
@@ -147,6 +148,9 @@ type holdRow struct {
 	legs  []stock.SegmentNo // segments of a multi-segment hold, whose segment.no is 0
 	try   int32
 	until int64 // when the current try times out and may be dropped, Unix µs
+
+	endedSeats []stock.SeatID // the freed seats, if it has ended without an order
+	endedAt    int64          // when a multi-segment hold was released or expired, Unix ms
 }
 
 func (h *holdRow) wide() bool { return len(h.legs) > 0 }
@@ -183,7 +187,7 @@ func NewLedger(clock func() int64) *Ledger {
 		holds: map[uuid.UUID]*holdRow{}, quota: map[quotaKey]int32{}, keys: map[requestKey]keyRow{},
 		batches: map[batchKey]*batchRow{},
 		orders:  map[uuid.UUID]*Order{}, payments: map[uuid.UUID]*Payment{},
-		byRef: map[string]uuid.UUID{}, facts: map[string]int16{},
+		byRef: map[string]uuid.UUID{}, facts: map[string]int16{}, outcomes: map[string]uuid.UUID{},
 		outbox: map[string]*Job{}, refunds: map[uuid.UUID]*Refund{}, lates: map[uuid.UUID]*steps.LatePayment{},
 		events: map[stock.EventID]*eventRow{}, soldOf: map[uuid.UUID][]stock.SeatID{}, grants: map[uuid.UUID]*grantRow{},
 		over: map[stock.EventID]bool{}, flushing: map[stock.PartitionID]int{}, locked: map[uuid.UUID]int{},

@@ -63,8 +63,8 @@ func (l *Ledger) flushFenced(b *owner.Batch, fits []bool) (FlushResult, error) {
 	f.out = make([]stock.Outcome, len(f.ops))
 	f.fence(fits)
 	for _, step := range []func() error{f.rejectHalted, f.checkIdempotencyKeys, f.checkLiveHolds, f.checkLegs,
-		f.checkOrders, f.applyLimits,
-		f.writeHolds, f.moveGrants, f.takeSteps, f.writeSeats, f.endSold, f.verifySoldOut, f.openOrders, f.appendChain} {
+		f.checkOrders, f.applyLimits, f.writeHolds, f.recordEndedSeats, f.moveGrants, f.takeSteps, f.writeSeats,
+		f.endSold, f.verifySoldOut, f.openOrders, f.appendChain} {
 		if err := step(); err != nil {
 			return FlushResult{}, err
 		}

@@ -232,6 +232,7 @@ func (l *Ledger) clone() *Ledger {
 	c.byRef, c.facts, c.soldOf = maps.Clone(l.byRef), maps.Clone(l.facts), maps.Clone(l.soldOf)
 	c.journal, c.evidence, c.reports = maps.Clone(l.journal), slices.Clone(l.evidence), maps.Clone(l.reports)
 	c.quarantine, c.over, c.deferred = slices.Clone(l.quarantine), maps.Clone(l.over), slices.Clone(l.deferred)
+	c.outcomes = maps.Clone(l.outcomes)
 	c.flushing, c.locked = map[stock.PartitionID]int{}, map[uuid.UUID]int{}
 	for id, seats := range c.soldOf {
 		c.soldOf[id] = slices.Clone(seats)

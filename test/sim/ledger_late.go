@@ -44,6 +44,9 @@ func (l *Ledger) lateBegin(o *Order, p *Payment, captured bool, now int64) (bool
 			return false, nil
 		}
 	}
+	if l.attemptTaken(p, o.Attempt+1) {
+		return false, constraintError("order %v has two payments for attempt %d", o.ID, o.Attempt+1)
+	}
 	until := now + l.LateLooks
 	if err := l.move(o, steps.Paying, steps.EventPayOK, o.Attempt+1, until, now); err != nil {
 		return false, err

@@ -69,7 +69,7 @@ func (l *Ledger) OrderMove(id uuid.UUID, from, to steps.State, event string, att
 	return true, l.move(o, to, event, attempt, until, now)
 }
 
-// OrderExpire expires an unpaid order and enqueues a job to void the attempt's payment.
+// OrderExpire expires an unpaid order and enqueues a job to void the attempt's payment, unless that is external.
 func (l *Ledger) OrderExpire(id uuid.UUID, from steps.State, attempt int32, now int64) (bool, error) {
 	moved, err := l.OrderMove(id, from, steps.Expired, steps.EventDeadline, attempt, 0, now)
 	if err != nil || !moved {
@@ -77,7 +77,7 @@ func (l *Ledger) OrderExpire(id uuid.UUID, from steps.State, attempt int32, now 
 	}
 	_, payments, _ := l.OrderGet(id)
 	for i := range payments {
-		if p := &payments[i]; p.Attempt == attempt && p.State == steps.PaymentCreated {
+		if p := &payments[i]; p.Attempt == attempt && p.State == steps.PaymentCreated && !p.External {
 			l.reversePayment(p, false, 0, now)
 		}
 	}
@@ -91,18 +91,8 @@ const beginGrace = 3000
 // PaymentBegin moves a pending order to the paying state and returns the new attempt number.
 func (l *Ledger) PaymentBegin(id uuid.UUID, attempts int32, until, now int64) (int32, error) {
 	o := l.orders[id]
-	switch {
-	case o == nil:
-		return 0, steps.ErrNotFound
-	case o.State != steps.PendingPayment:
-		return 0, steps.ErrBusy
-	case o.Attempt >= attempts:
-		return 0, steps.ErrAttempts
-	case l.events[o.Event].cancelled:
-		return 0, steps.ErrEventCancelled
-	}
-	if h := l.holds[o.Hold]; h.state != holdHeld || h.MaxExpires+beginGrace <= now {
-		return 0, steps.Illegal(steps.Expired, steps.EventPayStart)
+	if err := l.checkBegin(o, attempts, now); err != nil {
+		return 0, err
 	}
 	attempt := o.Attempt + 1
 	if h := l.holds[o.Hold]; h.wide() {
@@ -111,15 +101,45 @@ func (l *Ledger) PaymentBegin(id uuid.UUID, attempts int32, until, now int64) (i
 	return attempt, l.move(o, steps.Paying, steps.EventPayStart, attempt, until, now)
 }
 
-// PaymentInsert stores a payment created at the provider. It ignores a second payment for the same attempt.
-func (l *Ledger) PaymentInsert(p Payment) {
-	if l.orders[p.OrderID] == nil { // the foreign key
-		return
+// checkBegin returns the reason why an order, which may be nil, cannot begin a payment attempt.
+func (l *Ledger) checkBegin(o *Order, attempts int32, now int64) error {
+	switch {
+	case o == nil:
+		return steps.ErrNotFound
+	case o.State != steps.PendingPayment:
+		return steps.ErrBusy
+	case o.Attempt >= attempts:
+		return steps.ErrAttempts
+	case l.events[o.Event].cancelled:
+		return steps.ErrEventCancelled
 	}
-	for _, other := range l.payments {
-		if other.OrderID == p.OrderID && other.Attempt == p.Attempt {
-			return
+	if h := l.holds[o.Hold]; h.state != holdHeld || h.MaxExpires+beginGrace <= now {
+		return steps.Illegal(steps.Expired, steps.EventPayStart)
+	}
+	return nil
+}
+
+// hasPayment reports whether one of an order's payments satisfies match.
+func (l *Ledger) hasPayment(order uuid.UUID, match func(*Payment) bool) bool {
+	for _, p := range l.payments {
+		if p.OrderID == order && match(p) {
+			return true
 		}
+	}
+	return false
+}
+
+// attemptTaken reports whether another payment of p's order has the given attempt and the same provider.
+func (l *Ledger) attemptTaken(p *Payment, attempt int32) bool {
+	return l.hasPayment(p.OrderID, func(other *Payment) bool {
+		return other != p && other.Attempt == attempt && other.Provider == p.Provider
+	})
+}
+
+// PaymentInsert stores a payment created at the provider. It ignores a second one for the same attempt.
+func (l *Ledger) PaymentInsert(p Payment) {
+	if l.orders[p.OrderID] == nil || l.attemptTaken(&p, p.Attempt) { // the foreign key and the unique index
+		return
 	}
 	p.State = steps.PaymentCreated
 	l.payments[p.ID] = &p
@@ -133,7 +153,7 @@ func (l *Ledger) PaymentState(id uuid.UUID, state string) {
 	}
 }
 
-// OrderGet returns an order and its payments, sorted by attempt.
+// OrderGet returns an order and its payments, sorted by attempt and provider.
 func (l *Ledger) OrderGet(id uuid.UUID) (Order, []Payment, bool) {
 	o := l.orders[id]
 	if o == nil {
@@ -145,8 +165,12 @@ func (l *Ledger) OrderGet(id uuid.UUID) (Order, []Payment, bool) {
 			payments = append(payments, *p)
 		}
 	}
-	slices.SortFunc(payments, func(a, b Payment) int { return cmp.Compare(a.Attempt, b.Attempt) })
+	slices.SortFunc(payments, func(a, b Payment) int { return comparePayments(&a, &b) })
 	return *o, payments, true
+}
+
+func comparePayments(a, b *Payment) int {
+	return cmp.Or(cmp.Compare(a.Attempt, b.Attempt), cmp.Compare(a.Provider, b.Provider))
 }
 
 // Take stores provider events and applies each at most once. This is the transaction that marks an order as paid.
@@ -229,6 +253,11 @@ func (l *Ledger) applyFailed(p *Payment, o *Order, now int64) (int16, error) {
 		p.State = steps.PaymentFailed
 	}
 	if o.State != steps.Paying && o.State != steps.Stuck || o.Attempt != p.Attempt {
+		return steps.FactNothing, nil
+	}
+	if l.hasPayment(o.ID, func(other *Payment) bool { // another payment of the attempt may still succeed
+		return other.Attempt == o.Attempt && (other.State == steps.PaymentCreated || other.State == steps.PaymentAuthorized)
+	}) {
 		return steps.FactNothing, nil
 	}
 	to := steps.Expired
@@ -421,8 +450,8 @@ func (l *Ledger) Dump() string {
 			deadline, last = 0, 0
 		}
 		b = fmt.Appendf(b, "hold %v state %d try %d legs %v gen %d quantity %d deadline %d max %d left %d order %v/%d "+
-			"documents %v\n", id, h.state, h.try, h.legs, h.Generation,
-			h.Quantity, deadline, last, h.remaining, h.Order, h.Attempt, documents)
+			"documents %v ended %v\n", id, h.state, h.try, h.legs, h.Generation,
+			h.Quantity, deadline, last, h.remaining, h.Order, h.Attempt, documents, slices.Sorted(slices.Values(h.endedSeats)))
 	}
 	for _, id := range l.sortedOrders(func(*Order) bool { return true }) {
 		o := l.orders[id]
@@ -430,8 +459,8 @@ func (l *Ledger) Dump() string {
 			o.Ver, o.Attempt, o.Total, o.linesText(), o.PayingUntil)
 		_, payments, _ := l.OrderGet(id)
 		for _, p := range payments {
-			b = fmt.Appendf(b, "payment %d %s amount %d placed %v captured %d refunded %d\n", p.Attempt, p.State, p.Amount,
-				p.Placed, p.Captured, p.Refunded)
+			b = fmt.Appendf(b, "payment %d %s amount %d placed %v captured %d refunded %d external %v\n", p.Attempt,
+				p.State, p.Amount, p.Placed, p.Captured, p.Refunded, p.External)
 		}
 	}
 	return string(b)

@@ -131,8 +131,16 @@ func (l *Ledger) endLines(o *Order, by uuid.UUID, seats []stock.SeatID, now int6
 		Reversal: steps.Reversal{Order: o.ID}})
 }
 
+// enqueueRefund enqueues the job that sends a refund. The shop sends that of an external payment, which it has captured
+// even if the order was not issued.
 func (l *Ledger) enqueueRefund(id uuid.UUID, now int64) {
 	r := l.refunds[id]
+	if p := l.payments[r.Payment]; p.External {
+		if p.Placed && p.Captured == 0 {
+			p.State, p.Captured = steps.PaymentCaptured, p.Amount
+		}
+		return
+	}
 	l.enqueueJob(Job{Dedup: "refund:" + id.String(), Topic: steps.TopicRefund, Due: now,
 		Reversal: steps.Reversal{Ref: l.payments[r.Payment].ProviderRef, Payment: r.Payment, Refund: id, Amount: r.Amount}})
 }

@@ -203,7 +203,7 @@ func (l *Ledger) WideEnd(id, ordered uuid.UUID, expire bool, r stock.Request, no
 		}
 	}
 	l.releaseUnsoldQuota(h)
-	h.state = holdEnded
+	h.state, h.endedAt = holdEnded, now
 	return wideDone, nil
 }
 

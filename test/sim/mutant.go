@@ -44,7 +44,7 @@ const (
 	DocumentsUnnamed Mutant = "documents-without-seats"
 )
 
-// Mutants of refunds, late payments and event cancellation.
+// Mutants of refunds, late and external payments, and event cancellation.
 const (
 	// RefundEndsOneLine refunds the price of several lines but marks only one as refunded.
 	RefundEndsOneLine Mutant = "refund-ends-one-line"
@@ -58,6 +58,8 @@ const (
 	// LateBeforeUnsold reopens an order before its previously sold seats are released.
 	LateBeforeUnsold Mutant = "late-before-it-is-unsold"
 	LateKeepsMoney   Mutant = "late-payment-keeps-money" // a late payment that gets no seats is not refunded
+	// ReferenceReused opens an order with an external payment whose reference is in use.
+	ReferenceReused Mutant = "reference-reused"
 )
 
 // Mutants of loss detection, the halt and the recovery.
@@ -86,7 +88,7 @@ var Mutants = []Mutant{
 	LegAfterDrop, UnlegWithoutRow, LegExpires, CommitWithoutLegs, CommitAfterDrop, DroppedKeepsCount, OrderOnEndedHold,
 	DocumentsKept, DocumentsUnnamed,
 	RefundEndsOneLine, RefundedTooSoon, UnsellWithoutLine, MassSkipsWide, MassEndsEarly, LateStillVoided,
-	LateBeforeUnsold, LateKeepsMoney,
+	LateBeforeUnsold, LateKeepsMoney, ReferenceReused,
 	NoBarrier, OnlyMembersWitness, RenewalBeforeCheck, FlushNotMarked, ResultAfterReset, PeerServerIgnored,
 	FlushIgnoresHalt, OrdersIgnoreHalt, EvidenceAfterReload, EvidenceUnprotected, RecoveryWithoutReports,
 	QuarantineIgnored,

@@ -35,6 +35,7 @@ func (t *task) Hold(_ context.Context, id uuid.UUID) (steps.Hold, error) {
 		row, seats, _ := t.w.ledger.Hold(id)
 		hold := steps.Hold{Held: row.State == holdHeld, Quotas: row.Quotas}
 		for _, seat := range seats {
+			hold.Seats = append(hold.Seats, stock.HeldSeat{Seat: seat.Seat, Type: seat.Type})
 			if seat.State == stock.Sold {
 				hold.Sold++
 			}
@@ -179,7 +180,11 @@ func (t *task) LateCategories(context.Context, uuid.UUID) ([]int16, error) { ret
 func (t *task) LateAdopt(_ context.Context, id uuid.UUID, attempt int32, hold uuid.UUID, seats []stock.SeatID,
 	_ time.Time) (bool, error) {
 	return write(t, id, func() (bool, error) {
+		before := sortedLines(t.w.ledger.orders[id])
 		code := t.w.ledger.LateAdopt(id, attempt, hold, seats)
+		if code == adopted {
+			t.w.check.checkSameStock(id, before)
+		}
 		return t.recordAdoption(id, code, SawLateSame), nil
 	})
 }
@@ -244,7 +249,7 @@ func (t *task) LateReturn(_ context.Context, id uuid.UUID, attempt int32, _ stri
 
 // Tell applies a payment status that was polled from the provider.
 func (t *task) Tell(ctx context.Context, p *steps.Payment, how string, is steps.Status) (int16, error) {
-	if is.State == steps.PaymentFailed {
+	if is.State == steps.PaymentFailed && !p.External {
 		t.w.check.paymentClosed(p)
 	}
 	v, err := t.applyFact(ctx, Fact{ID: how + ":" + p.ProviderRef + ":" + is.State, Ref: p.ProviderRef, Kind: is.State,

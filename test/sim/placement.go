@@ -94,7 +94,7 @@ func (b placementBackend) DoInArea(ctx context.Context, event stock.EventID, pri
 
 func (b placementBackend) HoldWide(ctx context.Context, hold stock.WideHold, legs []stock.Command, _,
 	_ time.Duration) (stock.Answer, error) {
-	answer, err := taskOf(ctx).coordinate(&owner.Wide{Hold: hold, Legs: legs})
+	answer, err := taskOf(ctx).coordinate(ctx, &owner.Wide{Hold: hold, Legs: legs})
 	if err == nil && answer.Code == stock.CodeOK {
 		b.w.seen[SawPartySplit]++
 	}

@@ -25,6 +25,7 @@ type plan struct {
 	over      bool // events temporarily become past events
 	scarce    bool // seated segments have one or two seats, so that they sell out
 	moves     bool // stock moves between allocations
+	shop      bool // most buyers pay at a shop with its own provider
 
 	loss         lossKind
 	asynchronous bool // the nodes' ledger_replication
@@ -62,6 +63,7 @@ func newPlan(rng *rand.Rand, seed uint64) plan {
 	p.cancelled = sometimes(rng, 2)
 	p.over = sometimes(rng, 4)
 	p.moves = seed%3 == 1
+	p.shop = seed%7 == 3
 	p.scarce = seed%8 == 5
 	if seed%5 == 2 {
 		p.loss = []lossKind{laggingStandby, laggingStandby, diskSnapshot, diskSnapshot, twoPrimaries, twoPrimaries,

@@ -201,10 +201,12 @@ func (b *provider) refund(ref string, id uuid.UUID, amount int64) bool {
 	return true
 }
 
-// bankName is the name of the only provider.
+// bankName is the name of the only provider that nodes call.
 const bankName = "bank"
 
-func (t *task) Provider(string) (steps.Provider, error) { return bankClient{t}, nil }
+func (t *task) Provider(name string) (steps.Provider, error) {
+	return bankClient{t}, t.w.check.checkProviderCall(name)
+}
 
 // bankClient implements steps.Provider for a task.
 type bankClient struct{ *task }
@@ -246,6 +248,9 @@ func (b bankClient) Status(_ context.Context, ref string) (is steps.Status, err 
 }
 
 func (t *task) Capture(_ context.Context, p *steps.Payment) error {
+	if err := t.w.check.checkProviderCall(p.Provider); err != nil {
+		return err
+	}
 	err := bankClient{t}.invoke(func() bool {
 		t.w.check.checkCapture(p.OrderID)
 		return t.w.provider.capture(p.ProviderRef)

@@ -92,11 +92,11 @@ func (w *World) duplicateLater(from *process, cmd stock.Command) {
 	})
 }
 
-func (t *task) HoldWide(_ context.Context, hold stock.WideHold, legs []stock.Command,
+func (t *task) HoldWide(ctx context.Context, hold stock.WideHold, legs []stock.Command,
 	_ time.Duration) (stock.Answer, error) {
 	wide := owner.Wide{Hold: hold, Legs: legs}
 	t.w.wides[hold.ID] = wide
-	return t.coordinate(&wide)
+	return t.coordinate(ctx, &wide)
 }
 
 func (t *task) BestSegments(event stock.EventID, _ stock.Ask) (all []stock.SegmentNo) {
@@ -106,6 +106,12 @@ func (t *task) BestSegments(event stock.EventID, _ stock.Ask) (all []stock.Segme
 		}
 	}
 	return all
+}
+
+// AreaOf implements steps.Areas.
+func (t *task) AreaOf(event stock.EventID, no stock.SegmentNo) (stock.SegmentNo, bool) {
+	s := t.w.ledger.segments[segmentKey{event, no}]
+	return s.home, s.area
 }
 
 // startPayment starts or resumes the payment of an order.

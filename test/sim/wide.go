@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"context"
 	"slices"
 	"time"
 
@@ -63,13 +64,13 @@ func (c *client) requestWideHold() {
 }
 
 // serveWide executes a client's command on a multi-segment hold.
-func (t *task) serveWide(wide owner.Wide, cmd stock.Command) (stock.Answer, error) {
+func (t *task) serveWide(ctx context.Context, wide owner.Wide, cmd stock.Command) (stock.Answer, error) {
 	if t.view.halted && leadsToSale(cmd.Kind) {
 		return stock.Answer{}, errUnavailable
 	}
 	switch cmd.Kind {
 	case stock.KindHold:
-		return t.coordinate(&wide)
+		return t.coordinate(ctx, &wide)
 	case stock.KindExtend:
 		return t.changeWide(cmd.Hold, func() int32 {
 			return t.w.ledger.WideExtend(cmd.Hold, t.wall()+cmd.TTL, cmd.Request)
@@ -139,7 +140,7 @@ func (w *World) wideView(id uuid.UUID) *stock.HoldView {
 }
 
 // coordinate executes the steps of an owner.Wide state machine until it has a result.
-func (t *task) coordinate(wide *owner.Wide) (stock.Answer, error) {
+func (t *task) coordinate(ctx context.Context, wide *owner.Wide) (stock.Answer, error) {
 	id := wide.Hold.ID
 	t.coordinating++
 	defer func() { t.coordinating-- }()
@@ -158,7 +159,7 @@ func (t *task) coordinate(wide *owner.Wide) (stock.Answer, error) {
 		case step.Leg != nil:
 			t.w.duplicateLater(t.process, *step.Leg)
 			t.await(func(back func()) { t.w.after(step.Wait, func() { t.deliver(back) }) })
-			answer, err := t.doAndWait(*step.Leg)
+			answer, err := t.holdLeg(ctx, *step.Leg)
 			if t.w.mutant == CommitWithoutLegs && answer.Code == stock.CodeSeatTaken {
 				answer.Code, answer.Hold = stock.CodeOK, &stock.HoldView{Generation: step.Try}
 			}
@@ -196,6 +197,15 @@ func (t *task) coordinate(wide *owner.Wide) (stock.Answer, error) {
 			return step.Answer, nil
 		}
 	}
+}
+
+// holdLeg acquires one leg. If an area's primary shard has too few free units, it gathers them from the other shards.
+func (t *task) holdLeg(ctx context.Context, cmd stock.Command) (stock.Answer, error) {
+	answer, err := t.doAndWait(cmd)
+	if refs := t.w.areaShards(cmd.Event, cmd.Segment); refs != nil && err == nil && answer.Code == stock.CodeAllHeld {
+		return t.area(refs).HoldAtHome(ctx, cmd, answer)
+	}
+	return answer, err
 }
 
 // dropAbandonedHolds drops the timed-out attempts to acquire multi-segment holds that belong to this process's

@@ -27,6 +27,7 @@ type World struct {
 	ledger   *Ledger // the primary's; during a transaction, that of its server
 	database database
 	provider *provider
+	shop     *shop // nil unless the plan has one
 	procs    []*process
 	clients  []*client
 	catalog  []owner.SegmentRef
@@ -203,6 +204,7 @@ func newWorld(seed uint64, mutant Mutant, trace *[]string) *World {
 		w.hashValues(uint64(o.State), uint64(o.ID[2]), uint64(o.Attempt))
 		w.loss.orderMoved(o)
 		w.check.paymentBounded(o, event)
+		w.check.checkReported(o)
 		if w.tracing() {
 			w.tracef("ledger", "order %.8v: %s, %v → %v, attempt %d", o.ID, event, from, o.State, o.Attempt)
 		}
@@ -211,6 +213,9 @@ func newWorld(seed uint64, mutant Mutant, trace *[]string) *World {
 	w.loss = &lossChecker{w: w, epochs: map[*conn]*epochTruth{}}
 	w.setPrimary(w.newServer(w.ledger, ""))
 	w.provider = &provider{w: w, payments: map[string]*charge{}}
+	if w.plan.shop {
+		w.shop = newShop(w)
+	}
 	w.putOnSale(1)
 	for i := range w.plan.nodes {
 		w.boot(fmt.Sprintf("n%d", i+1))

@@ -250,6 +250,14 @@ var table = []mutant{
 		old: "	if err := from.Void(ctx, p.ProviderRef); err != nil {", new: "	_ = from\n	if err := ctx.Err(); err != nil {",
 	},
 	{
+		name: "external-payment-polled", file: "stockd/order/steps/pay.go",
+		old: "	if p.External {\n		return false, nil\n	}\n", new: "",
+	},
+	{
+		name: "pin-reported-as-paid", file: "stockd/order/steps/external.go",
+		old: "	if !req.Paid {\n		return nil\n	}\n", new: "",
+	},
+	{
 		name: "flush-marks-ignored", file: "internal/witness/marks.go",
 		old: "	if lost != nil {", new: "	if false {",
 	},
