@@ -17,6 +17,9 @@ BEGIN
             AND e.starts_at > p_now)
         OR EXISTS (SELECT 1 FROM ledger.orders x WHERE x.hold = o.hold
             AND x.state NOT IN (ledger.order_state('expired'), ledger.order_state('cancelled')))
+        -- another late payment has reserved the next attempt
+        OR EXISTS (SELECT 1 FROM ledger.payments y WHERE y.order_id = p_order AND y.attempt > o.attempt
+            AND y.id <> p_payment)
         -- its capture failed, and its seats are still being freed
         OR EXISTS (SELECT 1 FROM ledger.sales s WHERE s.order_id = p_order AND s.ended_seq IS NULL) THEN
         RETURN false;

@@ -131,7 +131,7 @@ func (w stepsWorld) FollowSoon(order uuid.UUID) { w.followSoon(order) }
 
 func (w stepsWorld) Hold(ctx context.Context, id uuid.UUID) (steps.Hold, error) {
 	row, seats, err := w.HoldByID(ctx, id)
-	hold := steps.Hold{Held: row.State == stock.HoldHeld, Quotas: row.Quotas}
+	hold := steps.Hold{Held: row.State == stock.HoldHeld, Quantity: int(row.Quantity), Quotas: row.Quotas}
 	for _, seat := range seats { // a seat of this hold can be sold only to its order
 		hold.Seats = append(hold.Seats, seat.HeldSeat)
 		if seat.State == stock.Sold {

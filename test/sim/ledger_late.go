@@ -44,8 +44,8 @@ func (l *Ledger) lateBegin(o *Order, p *Payment, captured bool, now int64) (bool
 			return false, nil
 		}
 	}
-	if l.attemptTaken(p, o.Attempt+1) {
-		return false, constraintError("order %v has two payments for attempt %d", o.ID, o.Attempt+1)
+	if l.hasPayment(o.ID, func(other *Payment) bool { return other != p && other.Attempt > o.Attempt }) {
+		return false, nil // another late payment has reserved the next attempt
 	}
 	until := now + l.LateLooks
 	if err := l.move(o, steps.Paying, steps.EventPayOK, o.Attempt+1, until, now); err != nil {

@@ -33,7 +33,7 @@ func (t *task) Get(_ context.Context, id uuid.UUID) (steps.Order, error) {
 func (t *task) Hold(_ context.Context, id uuid.UUID) (steps.Hold, error) {
 	return read(t, func() (steps.Hold, error) {
 		row, seats, _ := t.w.ledger.Hold(id)
-		hold := steps.Hold{Held: row.State == holdHeld, Quotas: row.Quotas}
+		hold := steps.Hold{Held: row.State == holdHeld, Quantity: int(row.Quantity), Quotas: row.Quotas}
 		for _, seat := range seats {
 			hold.Seats = append(hold.Seats, stock.HeldSeat{Seat: seat.Seat, Type: seat.Type})
 			if seat.State == stock.Sold {

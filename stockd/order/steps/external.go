@@ -130,7 +130,12 @@ type External struct {
 // ErrHoldEnded, unless req.Paid is set.
 func (x External) PayHold(ctx context.Context, o *Order, req *ExternalRequest) (again bool, err error) {
 	if req.Amount != nil && *req.Amount != o.Total && len(o.Lines) > 0 {
-		return false, ErrWrongAmount
+		// o lacks lines while the hold is being freed, and after a partial refund. The ledger opens no such order.
+		if hold, err := x.Hold(ctx, o.Hold); err != nil {
+			return false, err
+		} else if len(o.Lines) == hold.Quantity {
+			return false, ErrWrongAmount
+		}
 	}
 	o.PayingUntil = x.payDeadline(o, x.Now().Add(x.PayFor))
 	opened, err := x.ExternalOpen(ctx, o, req)
@@ -214,7 +219,17 @@ func (r *ExternalRequest) payment(o *Order, attempt int32) Payment {
 func (x External) complete(ctx context.Context, o *Order, req *ExternalRequest) (err error) {
 	p := &o.Payments[slices.IndexFunc(o.Payments, func(p Payment) bool { return p.ID == req.ID })]
 	if o.State == Paying && o.Attempt == p.Attempt && p.State == PaymentCreated {
-		if err := x.Pin(ctx, o); err != nil && (!req.Paid || !isRefused(err)) {
+		switch err := x.Pin(ctx, o); {
+		case isRefused(err) && !req.Paid: // a concurrent report may have sold the seats
+			now, readErr := x.Get(ctx, o.ID)
+			if readErr != nil {
+				return readErr
+			}
+			if !slices.ContainsFunc(now.Payments, func(p Payment) bool { return p.ID == req.ID && p.Placed }) {
+				return err
+			}
+			*o = now
+		case err != nil && !isRefused(err):
 			return err
 		}
 	}

@@ -13,10 +13,11 @@ import (
 
 // Hold summarises the ledger's record of an order's hold.
 type Hold struct {
-	Held   bool             // the seats are held or pinned, not released or sold
-	Sold   int              // the number of sold seats
-	Quotas []stock.Quota    // the purchase limits that the hold counts against; per-document limits include the seat
-	Seats  []stock.HeldSeat // the seats that it still has, in ascending order
+	Held     bool             // the seats are held or pinned, not released or sold
+	Quantity int              // the number of seats that it was created with
+	Sold     int              // the number of sold seats
+	Quotas   []stock.Quota    // the purchase limits that the hold counts against; per-document limits include the seat
+	Seats    []stock.HeldSeat // the seats that it still has, in ascending order
 
 	allocations uint64 // mask of the allocations from which a late payment may take seats
 }
