@@ -134,6 +134,7 @@ var allowed = map[string][]string{
 		"stockd/internal/rest", "stockd/internal/rest/problem", "stockd/mail", "stockd/node", "stockd/owner",
 		"stockd/stock"},
 	"stockd/internal/rest/finance": {"ledger/finance", "stockd/internal/rest", "stockd/internal/rest/problem"},
+	"stockd/internal/stocklist":    {"ledger/money", "stockd/chart", "stockd/table"},
 	"stockd/internal/rest/holds": {"internal/placement", "ledger", "pass", "pass/account", "stockd/internal/rest",
 		"stockd/internal/rest/problem", "stockd/node", "stockd/order", "stockd/returns", "stockd/stock"},
 	"stockd/internal/rest/orders": {"ledger", "ledger/money", "stockd/contact", "stockd/internal/rest",

@@ -36,7 +36,7 @@ type Event struct {
 	State        string // draft, on_sale, paused, closed
 	Ver          int32
 	OpensAt      time.Time // zero: as soon as State is on_sale
-	StartsAt     time.Time
+	StartsAt     time.Time // zero for goods
 	EndsAt       time.Time // zero if unknown
 	SalesUntil   time.Time // no new holds after this time; zero: until the event is closed
 	TimeZone     string    // IANA name of the venue's time zone; "": UTC
@@ -50,7 +50,9 @@ type Event struct {
 	Organiser    string    // receives the revenue after the event; "": the operator
 	CancelledAt  time.Time // zero unless cancelled
 	RecognisedAt time.Time // zero until its revenue is recognised
+	ClosedAt     time.Time // zero unless an organiser has closed it
 	About        About
+	Settings     EventSettings
 	TypeAccess   []string      // access rule of each ticket type; empty: unrestricted
 	Terms        int32         // number of changes to its terms
 	Former       []FormerTerms // the earlier terms, oldest first; loaded with Tiers
@@ -144,7 +146,7 @@ func (l *DB) EventInsert(ctx context.Context, e Event, seats []SeatInfo) (id sto
 		}
 		if id, err = tx.EventInsert(ctx, db.EventInsertParams{
 			Uid: e.UID, Slug: e.Slug, Name: e.Name, Chart: e.Chart, State: e.State, OpensAt: nullTime(e.OpensAt),
-			StartsAt: e.StartsAt, Venue: e.Venue,
+			StartsAt: sql.NullTime{Time: e.StartsAt, Valid: !e.Settings.Goods}, Venue: e.Venue,
 			Currency: e.Currency, Room: e.Room, HoldTtlS: int32(e.HoldTTL / time.Second),
 			MaxHoldTtlS: int32(e.MaxHoldTTL / time.Second),
 			LimitTid:    e.Limits[stock.DimensionTid], LimitAccount: e.Limits[stock.DimensionAccount],
@@ -152,7 +154,8 @@ func (l *DB) EventInsert(ctx context.Context, e Event, seats []SeatInfo) (id sto
 			RefundsUntil: nullTime(e.RefundsUntil), Organiser: e.Organiser,
 			TimeZone: e.TimeZone, EndsAt: nullTime(e.EndsAt), SalesUntil: nullTime(e.SalesUntil),
 			Description: e.About.Description, DoorsBeforeS: int32(e.About.DoorsBefore / time.Second),
-			TypeAccess: e.TypeAccess,
+			TypeAccess: e.TypeAccess, Goods: e.Settings.Goods, KeyHolds: e.Settings.KeyHolds,
+			ExternalInvoices: e.Settings.ExternalInvoices, ExternalMail: e.Settings.ExternalMail,
 		}); err != nil {
 			return err
 		}
@@ -272,7 +275,7 @@ func (l *DB) EventsBeside(ctx context.Context, ids []int32, known func(id uuid.U
 		}
 		events = append(events, Event{
 			ID: r.ID, UID: r.Uid, Slug: r.Slug, Name: r.Name, Chart: r.Chart, State: r.State, Ver: r.Ver,
-			OpensAt: r.OpensAt.Time, StartsAt: r.StartsAt,
+			OpensAt: r.OpensAt.Time, StartsAt: r.StartsAt.Time, ClosedAt: r.ClosedAt.Time,
 			Venue: r.Venue, Currency: r.Currency, Room: r.Room, HoldTTL: time.Duration(r.HoldTtlS) * time.Second,
 			MaxHoldTTL:   time.Duration(r.MaxHoldTtlS) * time.Second,
 			Limits:       limitsOf(r),
@@ -281,6 +284,7 @@ func (l *DB) EventsBeside(ctx context.Context, ids []int32, known func(id uuid.U
 			TimeZone: r.TimeZone, EndsAt: r.EndsAt.Time, SalesUntil: r.SalesUntil.Time,
 			About:      About{r.Description, r.Picture, time.Duration(r.DoorsBeforeS) * time.Second},
 			TypeAccess: r.TypeAccess, Terms: r.Terms,
+			Settings: EventSettings{r.Goods, r.KeyHolds, r.ExternalInvoices, r.ExternalMail},
 		})
 	}
 	tiers, err := l.TierList(ctx, unknown)

@@ -20,6 +20,13 @@ type About struct {
 	DoorsBefore time.Duration // how long before the start the doors open; 0 if unknown
 }
 
+// EventSettings holds an event's options for a shop with its own checkout.
+type EventSettings struct {
+	Goods                          bool // it sells SKUs, without a start or tickets; fixed at its creation
+	KeyHolds                       bool // only API keys may create holds
+	ExternalInvoices, ExternalMail bool // externally paid orders get invoices, and mail
+}
+
 // FormerTerms holds the prices and the refund deadline that an event had before a change. They still apply to holds
 // that were created before that change.
 type FormerTerms struct {
@@ -83,7 +90,8 @@ func (e *Event) updateParams() db.EventUpdateParams {
 		ID: e.ID, Ver: e.Ver, State: e.State, Name: e.Name, Venue: e.Venue, Description: e.About.Description,
 		Picture: e.About.Picture, DoorsBeforeS: int32(e.About.DoorsBefore / time.Second), TimeZone: e.TimeZone,
 		OpensAt: nullTime(e.OpensAt), EndsAt: nullTime(e.EndsAt), SalesUntil: nullTime(e.SalesUntil),
-		RefundsUntil: nullTime(e.RefundsUntil), TypeAccess: e.TypeAccess,
+		RefundsUntil: nullTime(e.RefundsUntil), TypeAccess: e.TypeAccess, KeyHolds: e.Settings.KeyHolds,
+		ExternalInvoices: e.Settings.ExternalInvoices, ExternalMail: e.Settings.ExternalMail,
 		HoldTtlS: int32(e.HoldTTL / time.Second), MaxHoldTtlS: int32(e.MaxHoldTTL / time.Second),
 		LimitTid: e.Limits[stock.DimensionTid], LimitAccount: e.Limits[stock.DimensionAccount],
 		LimitDocument: e.Limits[stock.DimensionDocument], MoreLimits: e.Limits[firstExtraLimit:],

@@ -71,6 +71,7 @@ type PaidOrder struct {
 	Order
 	EventUID   uuid.UUID
 	ValidUntil time.Time // expiry of its tickets
+	Goods      bool      // it gets no tickets
 }
 
 // OrdersPaid returns the orders among ids that are paid but not issued. Their lines have only Seat and Type set.

@@ -29,6 +29,8 @@ type RefundRequest struct {
 	Own     bool
 	Tickets []uuid.UUID
 	Mass    uuid.UUID // ID of its mass refund, or zero
+	// WriteOff keeps the seats from being sold again. It is ignored with Own.
+	WriteOff bool
 }
 
 // Results of RefundDecide.
@@ -59,7 +61,7 @@ func (l *DB) RefundDecide(ctx context.Context, w *RefundRequest, now time.Time) 
 	} else {
 		code, err = l.Queries.RefundDecide(ctx, db.RefundDecideParams{
 			OrderID: w.Order, ID: w.ID, Fingerprint: w.Fingerprint, Seats: seats, Reason: w.Reason,
-			VoidReason: w.Void, Actor: w.Actor,
+			VoidReason: w.Void, Actor: w.Actor, WriteOff: w.WriteOff,
 			Mass: uuid.NullUUID{UUID: w.Mass, Valid: w.Mass != uuid.Nil}, Now: now,
 		})
 	}

@@ -62,7 +62,7 @@ func (l *DB) Retain(ctx context.Context, keep Retention, limit int32, now time.T
 		{"guests", func() (int64, error) { return l.GuestsExpire(ctx, now.Add(-keep.Names), limit) }},
 		{"refund_reasons", func() (int64, error) { return l.RefundReasonsExpire(ctx, now.Add(-keep.Names), limit) }},
 		{"return_urls", func() (int64, error) { return l.expireReturnURLs(ctx, now.Add(-keep.Messages), limit) }},
-		{"contacts", func() (int64, error) { return l.ContactsExpire(ctx, limit, now.Add(-keep.Names)) }},
+		{"contacts", func() (int64, error) { return l.ContactsExpire(ctx, now.Add(-keep.Names), limit) }},
 		{"unpaid_contacts", func() (int64, error) {
 			return l.expireUnpaidContacts(ctx, now.Add(-min(keep.Names, unpaidContactTTL)), limit)
 		}},
@@ -127,6 +127,9 @@ func (l *DB) Erase(ctx context.Context, order uuid.UUID, actor string, force boo
 		case len(rows) == 0:
 			return ErrNotFound
 		case !force && orderStillNeeded(rows[0].State, rows[0].StartsAt, now):
+			if rows[0].StartsAt.IsZero() { // goods
+				return fmt.Errorf("%w: it is %s", ErrOrderLives, OrderStateName(rows[0].State))
+			}
 			return fmt.Errorf("%w: it is %s, and its event begins %s", ErrOrderLives, OrderStateName(rows[0].State),
 				rows[0].StartsAt.UTC().Format(time.RFC3339))
 		}

@@ -1,7 +1,9 @@
 -- Adoption of lost sales. Functions are in ledger/functions/adoption.sql.
 
 -- name: AdoptionEvent :one
-SELECT id, slug, currency, coalesce(ends_at, starts_at + interval '24 hours')::timestamptz AS valid_until,
+SELECT id, slug, currency,
+       -- goods have no tickets that could use it
+       coalesce(ends_at, starts_at + interval '24 hours', created_at)::timestamptz AS valid_until,
        (cancelled_at IS NOT NULL)::boolean AS cancelled
   FROM ledger.events WHERE uid = sqlc.arg(uid);
 

@@ -28,12 +28,14 @@ SELECT id, uid, name, digest, body, organisers FROM ledger.charts WHERE uid = @u
 -- name: EventInsert :one
 INSERT INTO ledger.events(uid, slug, name, chart, state, opens_at, starts_at, venue, currency, room, hold_ttl_s,
     max_hold_ttl_s, limit_tid, limit_account, limit_document, more_limits, refunds_until, organiser,
-                          time_zone, ends_at, sales_until, description, doors_before_s, type_access)
-VALUES (@uid, @slug, @name, @chart, @state, sqlc.narg(opens_at), @starts_at, @venue, @currency, @room, @hold_ttl_s,
+                          time_zone, ends_at, sales_until, description, doors_before_s, type_access,
+    goods, key_holds, external_invoices, external_mail)
+VALUES (@uid, @slug, @name, @chart, @state, sqlc.narg(opens_at), sqlc.narg(starts_at), @venue, @currency, @room,
+    @hold_ttl_s,
     @max_hold_ttl_s, @limit_tid, @limit_account, @limit_document, @more_limits::int[], sqlc.narg(refunds_until),
     nullif(@organiser::text, ''),
         @time_zone, sqlc.narg(ends_at), sqlc.narg(sales_until), @description, @doors_before_s,
-        coalesce(@type_access::text[], '{}'))
+        coalesce(@type_access::text[], '{}'), @goods, @key_holds, @external_invoices, @external_mail)
 RETURNING id;
 
 -- Returns each event with the ID of the transaction that last wrote its row.
@@ -44,7 +46,8 @@ SELECT e.id, e.xmin::text::bigint AS stamp FROM ledger.events e ORDER BY e.id;
 SELECT id, uid, slug, name, chart, state, ver, opens_at, starts_at, venue, currency, room, hold_ttl_s, max_hold_ttl_s,
     limit_tid, limit_account, limit_document, more_limits, refunds_until,
        coalesce(organiser, '')::text AS organiser, cancelled_at, recognised_at, time_zone, ends_at, sales_until,
-       description, picture, doors_before_s, type_access, terms
+       description, picture, doors_before_s, type_access, terms, goods, key_holds, external_invoices, external_mail,
+       closed_at
   FROM ledger.events WHERE id = ANY (@ids::int[]) ORDER BY id;
 
 -- name: SectionInsert :exec
@@ -136,7 +139,8 @@ SELECT g.segment, g.section, g.name, (g.capacity + ledger.arriving(g.area, g.eve
     g.held::bigint AS held, g.paying::bigint AS paying, g.sold::bigint AS sold, x.amount::bigint AS amount
   FROM ledger.segments g, LATERAL (SELECT coalesce(sum(s.price), 0) AS amount FROM ledger.sales s
          WHERE s.event = g.event AND s.seat >= g.segment::bigint << 24 AND s.seat < (g.segment + 1)::bigint << 24
-             AND s.ended_seq IS NULL OFFSET 0) x
+             AND s.ended_seq IS NULL
+             AND NOT EXISTS (SELECT 1 FROM ledger.write_offs w WHERE w.event = s.event AND w.seat = s.seat) OFFSET 0) x
  WHERE g.event = @event ORDER BY g.segment;
 
 -- Counts taken seats and their revenue by category and ticket type. area is the area's segment, or 0 for numbered
@@ -149,6 +153,7 @@ SELECT (CASE WHEN g.area THEN g.segment ELSE 0 END)::int AS area, s.category, s.
        coalesce(sum(x.price), 0)::bigint AS amount
   FROM ledger.v_seats s JOIN ledger.segments g ON g.event = s.event AND g.segment = s.segment
   LEFT JOIN ledger.sales x ON x.event = s.event AND x.seat = s.seat AND x.ended_seq IS NULL
+       AND x.seat NOT IN (SELECT w.seat FROM ledger.write_offs w WHERE w.event = @event)
  WHERE s.event = @event AND s.state <> ledger.seat_state('available') GROUP BY 1, 2, 3 ORDER BY 1, 2, 3;
 
 -- name: LimitsKeyInsert :exec

@@ -13,7 +13,9 @@ UPDATE ledger.events e SET state = @state, name = @name, venue = @venue, descrip
        ends_at = sqlc.narg(ends_at), sales_until = sqlc.narg(sales_until), refunds_until = sqlc.narg(refunds_until),
        hold_ttl_s = @hold_ttl_s, max_hold_ttl_s = @max_hold_ttl_s, limit_tid = @limit_tid,
        limit_account = @limit_account, limit_document = @limit_document, more_limits = @more_limits::int[],
-       type_access = coalesce(@type_access::text[], '{}'), ver = e.ver + 1
+       type_access = coalesce(@type_access::text[], '{}'), key_holds = @key_holds,
+       external_invoices = @external_invoices, external_mail = @external_mail,
+       closed_at = CASE WHEN @state = 'closed' THEN coalesce(e.closed_at, clock_timestamp()) END, ver = e.ver + 1
  WHERE e.id = @id AND e.ver = @ver RETURNING e.ver;
 
 -- name: PictureSet :exec

@@ -1,15 +1,25 @@
 -- Consistency checks between orders, sales, tickets, payments and postings. A Breaks query returns the rows that
 -- violate the rule in its comment.
 
--- A sold seat belongs to an order with an unrefunded line for it, or with a pending job that frees it.
+-- A sold seat belongs to an order with an unrefunded line for it, or with a pending job that frees it, or it is
+-- written off by the refund of its line.
 -- name: BreaksOfSoldOrders :many
 SELECT s.event, s.seat, s.order_id, coalesce(o.state, 0)::smallint AS state
   FROM ledger.sales s LEFT JOIN ledger.orders o ON o.id = s.order_id LEFT
       JOIN ledger.order_lines l ON l.order_id = s.order_id AND l.seat = s.seat
  WHERE s.ended_seq IS NULL AND (sqlc.arg(event)::int = 0 OR s.event = sqlc.arg(event))
    AND NOT coalesce(ledger.order_has_seats(o.state) AND l.seat IS NOT NULL AND l.refund IS NULL, false)
+   AND NOT EXISTS (SELECT 1 FROM ledger.write_offs w
+       WHERE w.order_id = s.order_id AND w.seat = s.seat AND w.event = s.event AND w.refund = l.refund)
    AND NOT EXISTS (SELECT 1 FROM ledger.outbox x
        WHERE x.dedup = 'unsell:' || coalesce(l.refund, s.order_id)::text AND x.done_at IS NULL AND x.dead_at IS NULL)
+ ORDER BY 1, 2;
+
+-- A seat that is written off is still sold to its order.
+-- name: BreaksOfWriteOffs :many
+SELECT w.event, w.seat, w.order_id FROM ledger.write_offs w
+ WHERE (sqlc.arg(event)::int = 0 OR w.event = sqlc.arg(event)) AND NOT EXISTS (SELECT 1 FROM ledger.sales s
+       WHERE s.event = w.event AND s.seat = w.seat AND s.order_id = w.order_id AND s.ended_seq IS NULL)
  ORDER BY 1, 2;
 
 -- A paid order's seats are sold, or were pinned only recently. The seats of an issued order's unrefunded lines are
@@ -33,11 +43,12 @@ SELECT s.event, s.seat, s.order_id, coalesce(o.state, 0)::smallint AS state
        OR o.updated_at > sqlc.arg(before)::timestamptz, false)
  ORDER BY 1, 2;
 
--- Each unrefunded line of an issued order has a valid ticket, and there are no other valid tickets.
+-- Each unrefunded line of an issued order has a valid ticket, unless it is for goods. There are no other valid tickets.
 -- name: BreaksOfTickets :many
 SELECT coalesce(o.id, t.order_id)::uuid AS order_id, coalesce(o.seat, t.seat)::bigint AS seat,
     (t.order_id IS NOT NULL)::boolean AS has_ticket
   FROM (SELECT x.id, x.event, l.seat FROM ledger.orders x JOIN ledger.order_lines l ON l.order_id = x.id
+          JOIN ledger.events e ON e.id = x.event AND NOT e.goods
          WHERE l.refund IS NULL AND (x.state IN (ledger.order_state('issued'), ledger.order_state('refunding'))
              OR x.state = ledger.order_state('disputed')
              AND EXISTS (SELECT 1 FROM ledger.disputes d WHERE d.order_id = x.id AND d.state = 'open'

@@ -1,9 +1,12 @@
 -- Refunds, disputes and late payments. Functions are in ledger/functions/refund.sql, dispute.sql and payment_late.sql.
 
 -- name: RefundDecide :one
-SELECT ledger.refund_decide(sqlc.arg(order_id)::uuid, sqlc.arg(id)::uuid, sqlc.arg(fingerprint)::uuid,
+SELECT (CASE WHEN sqlc.arg(write_off)::boolean THEN ledger.refund_write_off(sqlc.arg(order_id)::uuid,
+    sqlc.arg(id)::uuid, sqlc.arg(fingerprint)::uuid, sqlc.arg(seats)::bigint[], sqlc.arg(reason)::text,
+    sqlc.arg(void_reason)::text, sqlc.arg(actor)::text, sqlc.arg(now)::timestamptz)
+ELSE ledger.refund_decide(sqlc.arg(order_id)::uuid, sqlc.arg(id)::uuid, sqlc.arg(fingerprint)::uuid,
     sqlc.arg(seats)::bigint[], sqlc.arg(reason)::text, sqlc.arg(void_reason)::text,
-       sqlc.arg(actor)::text, sqlc.narg(mass)::uuid, sqlc.arg(now)::timestamptz)::int;
+       sqlc.arg(actor)::text, sqlc.narg(mass)::uuid, sqlc.arg(now)::timestamptz) END)::int;
 
 -- name: RefundOwn :one
 SELECT ledger.refund_own(sqlc.arg(order_id)::uuid, sqlc.arg(id)::uuid, sqlc.arg(fingerprint)::uuid,
@@ -20,7 +23,9 @@ SELECT r.id, r.payment, r.order_id, r.lines, r.amount, r.currency, r.reason, r.a
 SELECT r.id, r.payment, r.order_id, r.lines, r.amount, r.currency, r.reason, r.actor, r.state, r.failures, r.created_at,
        r.paid_directly, r.paid_reference, r.charged_back,
        (r.state = 'failed' AND EXISTS (SELECT 1 FROM ledger.outbox x
-            WHERE x.dedup = 'refund:' || r.id::text AND x.dead_at = r.rejected_at OFFSET 0))::boolean AS rejected
+            WHERE x.dedup = 'refund:' || r.id::text AND x.dead_at = r.rejected_at OFFSET 0))::boolean AS rejected,
+       EXISTS (SELECT 1 FROM ledger.write_offs w WHERE w.order_id = r.order_id AND w.refund = r.id OFFSET 0)::boolean
+           AS written_off
   FROM ledger.refunds r WHERE r.order_id = sqlc.arg(order_id) ORDER BY r.created_at, r.id;
 
 -- name: RefundReject :exec
@@ -53,7 +58,8 @@ SELECT ledger.refund_sent(sqlc.arg(id)::uuid, sqlc.arg(now)::timestamptz)::boole
 -- name: RefundVoided :one
 SELECT ledger.refund_voided(sqlc.arg(id)::uuid, sqlc.arg(now)::timestamptz)::boolean;
 
--- Returns an order's pinned or sold seats whose lines have ended, or all of them if the order is cancelled.
+-- Returns an order's pinned or sold seats whose lines have ended, or all of them if the order is cancelled. It omits
+-- seats that are written off.
 -- name: SeatsToUnsell :many
 SELECT l.seat, s.state
   FROM ledger.orders o JOIN ledger.order_lines l ON l.order_id = o.id,
@@ -61,6 +67,7 @@ SELECT l.seat, s.state
  WHERE o.id = sqlc.arg(id) AND s.order_id = o.id
      AND s.state IN (ledger.seat_state('paying'), ledger.seat_state('sold'))
      AND (l.refund IS NOT NULL OR o.state = ledger.order_state('cancelled'))
+     AND NOT EXISTS (SELECT 1 FROM ledger.write_offs w WHERE w.order_id = o.id AND w.seat = l.seat OFFSET 0)
      ORDER BY l.seat;
 
 -- Returns disputed orders that still have pins, because their sale was interrupted. It starts from the few pinned
@@ -108,7 +115,7 @@ SELECT ledger.late_return(sqlc.arg(order_id)::uuid, sqlc.arg(attempt)::int, sqlc
 
 -- Returns the categories that can replace an order's seats, cheapest first. For each ticket type in the order, the
 -- category must cost at least the highest price paid and the current price of the original seats, so that a discount or
--- a price change never leads to worse seats. A removed price counts with its last amount.
+-- a price change never leads to worse seats. A removed price counts with its last amount. Nothing replaces a SKU.
 -- name: LateCategories :many
 SELECT t.category FROM ledger.price_tiers t
   JOIN (SELECT o.event, l.type, count(*) OVER () AS types, max(greatest(l.face + l.fee + l.tax,
@@ -123,6 +130,7 @@ SELECT t.category FROM ledger.price_tiers t
       FROM ledger.orders o JOIN ledger.order_lines l ON l.order_id = o.id WHERE o.id = sqlc.arg(order_id)
       GROUP BY 1, 2) p
     ON p.event = t.event AND p.type = t.type AND t.face + t.fee + t.tax >= p.paid
+ WHERE NOT ledger.order_has_goods(sqlc.arg(order_id))
  GROUP BY t.category HAVING count(*) = min(p.types) ORDER BY min(t.face + t.fee + t.tax), t.category;
 
 -- Returns the unassigned refunds that were made directly at a provider.

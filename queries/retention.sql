@@ -41,13 +41,16 @@ UPDATE ledger.orders o SET client_ip = NULL FROM (
 SELECT id FROM ledger.orders WHERE buyer_ref = sqlc.arg(buyer) AND buyer_ref <> '' ORDER BY created_at;
 
 -- Locks the order first, like every transaction that changes its tickets.
+-- An order of goods has no tickets to wait for.
 -- name: OrderToErase :many
-SELECT o.id, o.state, e.starts_at FROM ledger.orders o JOIN ledger.events e ON e.id = o.event
+SELECT o.id, o.state, coalesce(e.starts_at, '0001-01-01Z')::timestamptz AS starts_at
+  FROM ledger.orders o JOIN ledger.events e ON e.id = o.event
     WHERE o.id = sqlc.arg(id) FOR NO KEY UPDATE OF o;
 
 -- Locks a ticket's order. live is true if the ticket, or a predecessor or successor with the same owner, is valid.
 -- name: TicketToErase :many
-SELECT o.id, e.starts_at, EXISTS (SELECT 1 FROM ledger.ticket_chain(t.id) c JOIN ledger.tickets x ON x.id = c.ticket
+SELECT o.id, e.starts_at::timestamptz AS starts_at,
+    EXISTS (SELECT 1 FROM ledger.ticket_chain(t.id) c JOIN ledger.tickets x ON x.id = c.ticket
     WHERE x.voided_at IS NULL)::boolean AS live
   FROM ledger.tickets t JOIN ledger.orders o ON o.id = t.order_id JOIN ledger.events e ON e.id = t.event
       WHERE t.id = sqlc.arg(id) FOR NO KEY UPDATE OF o;
@@ -107,12 +110,13 @@ UPDATE ledger.sandbox_payments SET return_url = '' WHERE ref = ANY (ARRAY(
 -- name: RefundReasonsErase :one
 SELECT ledger.refund_reasons_erase(ARRAY[sqlc.arg(order_id)::uuid])::bigint AS erased;
 
--- Erases the refund reasons of events that began before a time. It locks the orders first, as refunds do.
+-- Erases the refund reasons of events that began before a time, and of refunds of goods that were made before it. It
+-- locks the orders first, as refunds do.
 -- name: RefundReasonsExpire :one
 SELECT ledger.refund_reasons_erase(ARRAY(
     SELECT o.id FROM ledger.refunds r JOIN ledger.orders o ON o.id = r.order_id JOIN ledger.events e ON e.id = o.event
      WHERE r.reason <> '' AND r.fingerprint IS NOT NULL AND r.mass IS NULL
-       AND e.starts_at < sqlc.arg(before)::timestamptz
+       AND coalesce(e.starts_at, r.created_at) < sqlc.arg(before)::timestamptz
      LIMIT sqlc.arg(count) FOR NO KEY UPDATE OF o SKIP LOCKED))::bigint AS erased;
 
 -- name: GuestErase :execrows
@@ -130,14 +134,16 @@ UPDATE ledger.guests g SET name = '', email = '', note = '' FROM (
 UPDATE ledger.contacts SET sealed = NULL, addressed = false, words = NULL, opened_at = NULL
  WHERE order_id = sqlc.arg(order_id) AND sealed IS NOT NULL;
 
--- Erases the contacts of events that ended before the given time.
+-- Erases the contacts of events that ended before the given time, and of orders of goods that were opened before it.
 -- name: ContactsExpire :execrows
 UPDATE ledger.contacts SET sealed = NULL, addressed = false, words = NULL, opened_at = NULL
  WHERE order_id = ANY (ARRAY(
     SELECT d.order_id FROM ledger.events e,
            LATERAL (SELECT x.order_id FROM ledger.contacts x WHERE x.event = e.id AND x.sealed IS NOT NULL
+                       AND (NOT e.goods OR (SELECT o.created_at FROM ledger.orders o WHERE o.id = x.order_id)
+                           < sqlc.arg(before)::timestamptz)
                      LIMIT sqlc.arg(count) FOR UPDATE SKIP LOCKED) d
-     WHERE greatest(e.starts_at, e.ends_at) < sqlc.arg(before)::timestamptz LIMIT sqlc.arg(count)));
+     WHERE e.goods OR greatest(e.starts_at, e.ends_at) < sqlc.arg(before)::timestamptz LIMIT sqlc.arg(count)));
 
 -- Reviews the contact of each order opened before the given time, once, and erases it if the order is unpaid.
 -- name: ContactsReview :many

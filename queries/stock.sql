@@ -7,7 +7,9 @@ SELECT g.event, g.segment, g.part, g.area, g.home, g.capacity, g.held, g.paying,
     (p.released = p.epoch - 1)::boolean AS handed
   FROM ledger.part p JOIN ledger.segments g ON g.part = p.part JOIN ledger.events e ON e.id = g.event
  WHERE p.part = ANY(@parts::int[]) AND (g.held + g.paying > 0
-     OR coalesce(e.ends_at, e.starts_at + interval '24 hours') > clock_timestamp())
+     OR coalesce(e.ends_at,
+                 coalesce(e.starts_at, least(e.sales_until, e.closed_at, e.cancelled_at)) + interval '24 hours',
+                 'infinity') > clock_timestamp())
  ORDER BY g.event, g.segment;
 
 -- name: SegmentsByID :many

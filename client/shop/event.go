@@ -45,7 +45,24 @@ type Event struct {
 	// Changes lists the fields that ChangeEvent has changed.
 	Changes []struct{ Member, From, To string } `json:"changes"`
 
+	Goods bool   `json:"goods"` // it sells the SKUs in Stock, and has no start
+	Stock []SKU  `json:"stock"`
+	Holds string `json:"holds"` // "public", or "key" if only API keys may hold
+	// These fields tell whether externally paid orders get invoices and mail.
+	ExternalInvoices bool `json:"external_invoices"`
+	ExternalMail     bool `json:"external_mail"`
+
 	etag string
+}
+
+// SKU is an article of a sale of goods. Quantity includes held and sold units; amounts are in minor units.
+type SKU struct {
+	SKU      string `json:"sku"`
+	Name     string `json:"name"`
+	Quantity int    `json:"quantity"`
+	Face     int64  `json:"face"`
+	Fee      int64  `json:"fee"`
+	Tax      int64  `json:"tax"`
 }
 
 // TypeAccess restricts who can buy a ticket type. Access is "everybody", "code", "key" or "nobody".

@@ -67,7 +67,9 @@ func (q *Queries) AdoptionEndPlaceholder(ctx context.Context, orderID uuid.UUID,
 
 const AdoptionEvent = `-- name: AdoptionEvent :one
 
-SELECT id, slug, currency, coalesce(ends_at, starts_at + interval '24 hours')::timestamptz AS valid_until,
+SELECT id, slug, currency,
+       -- goods have no tickets that could use it
+       coalesce(ends_at, starts_at + interval '24 hours', created_at)::timestamptz AS valid_until,
        (cancelled_at IS NOT NULL)::boolean AS cancelled
   FROM ledger.events WHERE uid = $1
 `

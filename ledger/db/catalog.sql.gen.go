@@ -380,40 +380,46 @@ func (q *Queries) ChartShare(ctx context.Context, organiser string, uid uuid.UUI
 const EventInsert = `-- name: EventInsert :one
 INSERT INTO ledger.events(uid, slug, name, chart, state, opens_at, starts_at, venue, currency, room, hold_ttl_s,
     max_hold_ttl_s, limit_tid, limit_account, limit_document, more_limits, refunds_until, organiser,
-                          time_zone, ends_at, sales_until, description, doors_before_s, type_access)
-VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11,
+                          time_zone, ends_at, sales_until, description, doors_before_s, type_access,
+    goods, key_holds, external_invoices, external_mail)
+VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10,
+    $11,
     $12, $13, $14, $15, $16::int[], $17,
     nullif($18::text, ''),
         $19, $20, $21, $22, $23,
-        coalesce($24::text[], '{}'))
+        coalesce($24::text[], '{}'), $25, $26, $27, $28)
 RETURNING id
 `
 
 type EventInsertParams struct {
-	Uid           uuid.UUID
-	Slug          string
-	Name          string
-	Chart         int32
-	State         string
-	OpensAt       sql.NullTime
-	StartsAt      time.Time
-	Venue         string
-	Currency      string
-	Room          string
-	HoldTtlS      int32
-	MaxHoldTtlS   int32
-	LimitTid      int32
-	LimitAccount  int32
-	LimitDocument int32
-	MoreLimits    []int32
-	RefundsUntil  sql.NullTime
-	Organiser     string
-	TimeZone      string
-	EndsAt        sql.NullTime
-	SalesUntil    sql.NullTime
-	Description   string
-	DoorsBeforeS  int32
-	TypeAccess    []string
+	Uid              uuid.UUID
+	Slug             string
+	Name             string
+	Chart            int32
+	State            string
+	OpensAt          sql.NullTime
+	StartsAt         sql.NullTime
+	Venue            string
+	Currency         string
+	Room             string
+	HoldTtlS         int32
+	MaxHoldTtlS      int32
+	LimitTid         int32
+	LimitAccount     int32
+	LimitDocument    int32
+	MoreLimits       []int32
+	RefundsUntil     sql.NullTime
+	Organiser        string
+	TimeZone         string
+	EndsAt           sql.NullTime
+	SalesUntil       sql.NullTime
+	Description      string
+	DoorsBeforeS     int32
+	TypeAccess       []string
+	Goods            bool
+	KeyHolds         bool
+	ExternalInvoices bool
+	ExternalMail     bool
 }
 
 func (q *Queries) EventInsert(ctx context.Context, arg EventInsertParams) (stock.EventID, error) {
@@ -442,6 +448,10 @@ func (q *Queries) EventInsert(ctx context.Context, arg EventInsertParams) (stock
 		arg.Description,
 		arg.DoorsBeforeS,
 		pq.Array(arg.TypeAccess),
+		arg.Goods,
+		arg.KeyHolds,
+		arg.ExternalInvoices,
+		arg.ExternalMail,
 	)
 	var id stock.EventID
 	err := row.Scan(&id)
@@ -452,41 +462,47 @@ const EventList = `-- name: EventList :many
 SELECT id, uid, slug, name, chart, state, ver, opens_at, starts_at, venue, currency, room, hold_ttl_s, max_hold_ttl_s,
     limit_tid, limit_account, limit_document, more_limits, refunds_until,
        coalesce(organiser, '')::text AS organiser, cancelled_at, recognised_at, time_zone, ends_at, sales_until,
-       description, picture, doors_before_s, type_access, terms
+       description, picture, doors_before_s, type_access, terms, goods, key_holds, external_invoices, external_mail,
+       closed_at
   FROM ledger.events WHERE id = ANY ($1::int[]) ORDER BY id
 `
 
 type EventListRow struct {
-	ID            stock.EventID
-	Uid           uuid.UUID
-	Slug          string
-	Name          string
-	Chart         int32
-	State         string
-	Ver           int32
-	OpensAt       sql.NullTime
-	StartsAt      time.Time
-	Venue         string
-	Currency      string
-	Room          string
-	HoldTtlS      int32
-	MaxHoldTtlS   int32
-	LimitTid      int32
-	LimitAccount  int32
-	LimitDocument int32
-	MoreLimits    []int32
-	RefundsUntil  sql.NullTime
-	Organiser     string
-	CancelledAt   sql.NullTime
-	RecognisedAt  sql.NullTime
-	TimeZone      string
-	EndsAt        sql.NullTime
-	SalesUntil    sql.NullTime
-	Description   string
-	Picture       string
-	DoorsBeforeS  int32
-	TypeAccess    []string
-	Terms         int32
+	ID               stock.EventID
+	Uid              uuid.UUID
+	Slug             string
+	Name             string
+	Chart            int32
+	State            string
+	Ver              int32
+	OpensAt          sql.NullTime
+	StartsAt         sql.NullTime
+	Venue            string
+	Currency         string
+	Room             string
+	HoldTtlS         int32
+	MaxHoldTtlS      int32
+	LimitTid         int32
+	LimitAccount     int32
+	LimitDocument    int32
+	MoreLimits       []int32
+	RefundsUntil     sql.NullTime
+	Organiser        string
+	CancelledAt      sql.NullTime
+	RecognisedAt     sql.NullTime
+	TimeZone         string
+	EndsAt           sql.NullTime
+	SalesUntil       sql.NullTime
+	Description      string
+	Picture          string
+	DoorsBeforeS     int32
+	TypeAccess       []string
+	Terms            int32
+	Goods            bool
+	KeyHolds         bool
+	ExternalInvoices bool
+	ExternalMail     bool
+	ClosedAt         sql.NullTime
 }
 
 func (q *Queries) EventList(ctx context.Context, ids []int32) ([]EventListRow, error) {
@@ -529,6 +545,11 @@ func (q *Queries) EventList(ctx context.Context, ids []int32) ([]EventListRow, e
 			&i.DoorsBeforeS,
 			pq.Array(&i.TypeAccess),
 			&i.Terms,
+			&i.Goods,
+			&i.KeyHolds,
+			&i.ExternalInvoices,
+			&i.ExternalMail,
+			&i.ClosedAt,
 		); err != nil {
 			return nil, err
 		}
@@ -770,7 +791,8 @@ SELECT g.segment, g.section, g.name, (g.capacity + ledger.arriving(g.area, g.eve
     g.held::bigint AS held, g.paying::bigint AS paying, g.sold::bigint AS sold, x.amount::bigint AS amount
   FROM ledger.segments g, LATERAL (SELECT coalesce(sum(s.price), 0) AS amount FROM ledger.sales s
          WHERE s.event = g.event AND s.seat >= g.segment::bigint << 24 AND s.seat < (g.segment + 1)::bigint << 24
-             AND s.ended_seq IS NULL OFFSET 0) x
+             AND s.ended_seq IS NULL
+             AND NOT EXISTS (SELECT 1 FROM ledger.write_offs w WHERE w.event = s.event AND w.seat = s.seat) OFFSET 0) x
  WHERE g.event = $1 ORDER BY g.segment
 `
 
@@ -826,6 +848,7 @@ SELECT (CASE WHEN g.area THEN g.segment ELSE 0 END)::int AS area, s.category, s.
        coalesce(sum(x.price), 0)::bigint AS amount
   FROM ledger.v_seats s JOIN ledger.segments g ON g.event = s.event AND g.segment = s.segment
   LEFT JOIN ledger.sales x ON x.event = s.event AND x.seat = s.seat AND x.ended_seq IS NULL
+       AND x.seat NOT IN (SELECT w.seat FROM ledger.write_offs w WHERE w.event = $1)
  WHERE s.event = $1 AND s.state <> ledger.seat_state('available') GROUP BY 1, 2, 3 ORDER BY 1, 2, 3
 `
 

@@ -91,31 +91,36 @@ UPDATE ledger.events e SET state = $1, name = $2, venue = $3, description = $4, 
        ends_at = $9, sales_until = $10, refunds_until = $11,
        hold_ttl_s = $12, max_hold_ttl_s = $13, limit_tid = $14,
        limit_account = $15, limit_document = $16, more_limits = $17::int[],
-       type_access = coalesce($18::text[], '{}'), ver = e.ver + 1
- WHERE e.id = $19 AND e.ver = $20 RETURNING e.ver
+       type_access = coalesce($18::text[], '{}'), key_holds = $19,
+       external_invoices = $20, external_mail = $21,
+       closed_at = CASE WHEN $1 = 'closed' THEN coalesce(e.closed_at, clock_timestamp()) END, ver = e.ver + 1
+ WHERE e.id = $22 AND e.ver = $23 RETURNING e.ver
 `
 
 type EventUpdateParams struct {
-	State         string
-	Name          string
-	Venue         string
-	Description   string
-	Picture       string
-	DoorsBeforeS  int32
-	OpensAt       sql.NullTime
-	TimeZone      string
-	EndsAt        sql.NullTime
-	SalesUntil    sql.NullTime
-	RefundsUntil  sql.NullTime
-	HoldTtlS      int32
-	MaxHoldTtlS   int32
-	LimitTid      int32
-	LimitAccount  int32
-	LimitDocument int32
-	MoreLimits    []int32
-	TypeAccess    []string
-	ID            stock.EventID
-	Ver           int32
+	State            string
+	Name             string
+	Venue            string
+	Description      string
+	Picture          string
+	DoorsBeforeS     int32
+	OpensAt          sql.NullTime
+	TimeZone         string
+	EndsAt           sql.NullTime
+	SalesUntil       sql.NullTime
+	RefundsUntil     sql.NullTime
+	HoldTtlS         int32
+	MaxHoldTtlS      int32
+	LimitTid         int32
+	LimitAccount     int32
+	LimitDocument    int32
+	MoreLimits       []int32
+	TypeAccess       []string
+	KeyHolds         bool
+	ExternalInvoices bool
+	ExternalMail     bool
+	ID               stock.EventID
+	Ver              int32
 }
 
 func (q *Queries) EventUpdate(ctx context.Context, arg EventUpdateParams) (int32, error) {
@@ -138,6 +143,9 @@ func (q *Queries) EventUpdate(ctx context.Context, arg EventUpdateParams) (int32
 		arg.LimitDocument,
 		pq.Array(arg.MoreLimits),
 		pq.Array(arg.TypeAccess),
+		arg.KeyHolds,
+		arg.ExternalInvoices,
+		arg.ExternalMail,
 		arg.ID,
 		arg.Ver,
 	)

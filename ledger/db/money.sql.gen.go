@@ -406,6 +406,8 @@ SELECT s.event, s.seat, s.order_id, coalesce(o.state, 0)::smallint AS state
       JOIN ledger.order_lines l ON l.order_id = s.order_id AND l.seat = s.seat
  WHERE s.ended_seq IS NULL AND ($1::int = 0 OR s.event = $1)
    AND NOT coalesce(ledger.order_has_seats(o.state) AND l.seat IS NOT NULL AND l.refund IS NULL, false)
+   AND NOT EXISTS (SELECT 1 FROM ledger.write_offs w
+       WHERE w.order_id = s.order_id AND w.seat = s.seat AND w.event = s.event AND w.refund = l.refund)
    AND NOT EXISTS (SELECT 1 FROM ledger.outbox x
        WHERE x.dedup = 'unsell:' || coalesce(l.refund, s.order_id)::text AND x.done_at IS NULL AND x.dead_at IS NULL)
  ORDER BY 1, 2
@@ -420,7 +422,8 @@ type BreaksOfSoldOrdersRow struct {
 
 // Consistency checks between orders, sales, tickets, payments and postings. A Breaks query returns the rows that
 // violate the rule in its comment.
-// A sold seat belongs to an order with an unrefunded line for it, or with a pending job that frees it.
+// A sold seat belongs to an order with an unrefunded line for it, or with a pending job that frees it, or it is
+// written off by the refund of its line.
 func (q *Queries) BreaksOfSoldOrders(ctx context.Context, event int32) ([]BreaksOfSoldOrdersRow, error) {
 	rows, err := q.db.QueryContext(ctx, BreaksOfSoldOrders, event)
 	if err != nil {
@@ -509,6 +512,7 @@ const BreaksOfTickets = `-- name: BreaksOfTickets :many
 SELECT coalesce(o.id, t.order_id)::uuid AS order_id, coalesce(o.seat, t.seat)::bigint AS seat,
     (t.order_id IS NOT NULL)::boolean AS has_ticket
   FROM (SELECT x.id, x.event, l.seat FROM ledger.orders x JOIN ledger.order_lines l ON l.order_id = x.id
+          JOIN ledger.events e ON e.id = x.event AND NOT e.goods
          WHERE l.refund IS NULL AND (x.state IN (ledger.order_state('issued'), ledger.order_state('refunding'))
              OR x.state = ledger.order_state('disputed')
              AND EXISTS (SELECT 1 FROM ledger.disputes d WHERE d.order_id = x.id AND d.state = 'open'
@@ -526,7 +530,7 @@ type BreaksOfTicketsRow struct {
 	HasTicket bool
 }
 
-// Each unrefunded line of an issued order has a valid ticket, and there are no other valid tickets.
+// Each unrefunded line of an issued order has a valid ticket, unless it is for goods. There are no other valid tickets.
 func (q *Queries) BreaksOfTickets(ctx context.Context, event int32) ([]BreaksOfTicketsRow, error) {
 	rows, err := q.db.QueryContext(ctx, BreaksOfTickets, event)
 	if err != nil {
@@ -597,6 +601,43 @@ func (q *Queries) BreaksOfTotals(ctx context.Context, event int32) ([]BreaksOfTo
 			&i.Paid,
 			&i.Captured,
 		); err != nil {
+			return nil, err
+		}
+		items = append(items, i)
+	}
+	if err := rows.Close(); err != nil {
+		return nil, err
+	}
+	if err := rows.Err(); err != nil {
+		return nil, err
+	}
+	return items, nil
+}
+
+const BreaksOfWriteOffs = `-- name: BreaksOfWriteOffs :many
+SELECT w.event, w.seat, w.order_id FROM ledger.write_offs w
+ WHERE ($1::int = 0 OR w.event = $1) AND NOT EXISTS (SELECT 1 FROM ledger.sales s
+       WHERE s.event = w.event AND s.seat = w.seat AND s.order_id = w.order_id AND s.ended_seq IS NULL)
+ ORDER BY 1, 2
+`
+
+type BreaksOfWriteOffsRow struct {
+	Event   stock.EventID
+	Seat    stock.SeatID
+	OrderID uuid.UUID
+}
+
+// A seat that is written off is still sold to its order.
+func (q *Queries) BreaksOfWriteOffs(ctx context.Context, event int32) ([]BreaksOfWriteOffsRow, error) {
+	rows, err := q.db.QueryContext(ctx, BreaksOfWriteOffs, event)
+	if err != nil {
+		return nil, err
+	}
+	defer rows.Close()
+	items := []BreaksOfWriteOffsRow{}
+	for rows.Next() {
+		var i BreaksOfWriteOffsRow
+		if err := rows.Scan(&i.Event, &i.Seat, &i.OrderID); err != nil {
 			return nil, err
 		}
 		items = append(items, i)

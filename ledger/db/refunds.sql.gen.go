@@ -58,12 +58,13 @@ SELECT t.category FROM ledger.price_tiers t
       FROM ledger.orders o JOIN ledger.order_lines l ON l.order_id = o.id WHERE o.id = $1
       GROUP BY 1, 2) p
     ON p.event = t.event AND p.type = t.type AND t.face + t.fee + t.tax >= p.paid
+ WHERE NOT ledger.order_has_goods($1)
  GROUP BY t.category HAVING count(*) = min(p.types) ORDER BY min(t.face + t.fee + t.tax), t.category
 `
 
 // Returns the categories that can replace an order's seats, cheapest first. For each ticket type in the order, the
 // category must cost at least the highest price paid and the current price of the original seats, so that a discount or
-// a price change never leads to worse seats. A removed price counts with its last amount.
+// a price change never leads to worse seats. A removed price counts with its last amount. Nothing replaces a SKU.
 func (q *Queries) LateCategories(ctx context.Context, orderID uuid.UUID) ([]int16, error) {
 	rows, err := q.db.QueryContext(ctx, LateCategories, orderID)
 	if err != nil {
@@ -288,12 +289,16 @@ func (q *Queries) RefundAssignUnpaid(ctx context.Context, arg RefundAssignUnpaid
 
 const RefundDecide = `-- name: RefundDecide :one
 
-SELECT ledger.refund_decide($1::uuid, $2::uuid, $3::uuid,
-    $4::bigint[], $5::text, $6::text,
-       $7::text, $8::uuid, $9::timestamptz)::int
+SELECT (CASE WHEN $1::boolean THEN ledger.refund_write_off($2::uuid,
+    $3::uuid, $4::uuid, $5::bigint[], $6::text,
+    $7::text, $8::text, $9::timestamptz)
+ELSE ledger.refund_decide($2::uuid, $3::uuid, $4::uuid,
+    $5::bigint[], $6::text, $7::text,
+       $8::text, $10::uuid, $9::timestamptz) END)::int
 `
 
 type RefundDecideParams struct {
+	WriteOff    bool
 	OrderID     uuid.UUID
 	ID          uuid.UUID
 	Fingerprint uuid.UUID
@@ -301,13 +306,14 @@ type RefundDecideParams struct {
 	Reason      string
 	VoidReason  string
 	Actor       string
-	Mass        uuid.NullUUID
 	Now         time.Time
+	Mass        uuid.NullUUID
 }
 
 // Refunds, disputes and late payments. Functions are in ledger/functions/refund.sql, dispute.sql and payment_late.sql.
 func (q *Queries) RefundDecide(ctx context.Context, arg RefundDecideParams) (int32, error) {
 	row := q.db.QueryRowContext(ctx, RefundDecide,
+		arg.WriteOff,
 		arg.OrderID,
 		arg.ID,
 		arg.Fingerprint,
@@ -315,8 +321,8 @@ func (q *Queries) RefundDecide(ctx context.Context, arg RefundDecideParams) (int
 		arg.Reason,
 		arg.VoidReason,
 		arg.Actor,
-		arg.Mass,
 		arg.Now,
+		arg.Mass,
 	)
 	var column_1 int32
 	err := row.Scan(&column_1)
@@ -544,7 +550,9 @@ const RefundsOfOrder = `-- name: RefundsOfOrder :many
 SELECT r.id, r.payment, r.order_id, r.lines, r.amount, r.currency, r.reason, r.actor, r.state, r.failures, r.created_at,
        r.paid_directly, r.paid_reference, r.charged_back,
        (r.state = 'failed' AND EXISTS (SELECT 1 FROM ledger.outbox x
-            WHERE x.dedup = 'refund:' || r.id::text AND x.dead_at = r.rejected_at OFFSET 0))::boolean AS rejected
+            WHERE x.dedup = 'refund:' || r.id::text AND x.dead_at = r.rejected_at OFFSET 0))::boolean AS rejected,
+       EXISTS (SELECT 1 FROM ledger.write_offs w WHERE w.order_id = r.order_id AND w.refund = r.id OFFSET 0)::boolean
+           AS written_off
   FROM ledger.refunds r WHERE r.order_id = $1 ORDER BY r.created_at, r.id
 `
 
@@ -564,6 +572,7 @@ type RefundsOfOrderRow struct {
 	PaidReference string
 	ChargedBack   int64
 	Rejected      bool
+	WrittenOff    bool
 }
 
 // Returns an order's refunds, oldest first.
@@ -592,6 +601,7 @@ func (q *Queries) RefundsOfOrder(ctx context.Context, orderID uuid.UUID) ([]Refu
 			&i.PaidReference,
 			&i.ChargedBack,
 			&i.Rejected,
+			&i.WrittenOff,
 		); err != nil {
 			return nil, err
 		}
@@ -772,6 +782,7 @@ SELECT l.seat, s.state
  WHERE o.id = $1 AND s.order_id = o.id
      AND s.state IN (ledger.seat_state('paying'), ledger.seat_state('sold'))
      AND (l.refund IS NOT NULL OR o.state = ledger.order_state('cancelled'))
+     AND NOT EXISTS (SELECT 1 FROM ledger.write_offs w WHERE w.order_id = o.id AND w.seat = l.seat OFFSET 0)
      ORDER BY l.seat
 `
 
@@ -780,7 +791,8 @@ type SeatsToUnsellRow struct {
 	State int16
 }
 
-// Returns an order's pinned or sold seats whose lines have ended, or all of them if the order is cancelled.
+// Returns an order's pinned or sold seats whose lines have ended, or all of them if the order is cancelled. It omits
+// seats that are written off.
 func (q *Queries) SeatsToUnsell(ctx context.Context, id uuid.UUID) ([]SeatsToUnsellRow, error) {
 	rows, err := q.db.QueryContext(ctx, SeatsToUnsell, id)
 	if err != nil {

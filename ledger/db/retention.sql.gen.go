@@ -83,13 +83,15 @@ UPDATE ledger.contacts SET sealed = NULL, addressed = false, words = NULL, opene
  WHERE order_id = ANY (ARRAY(
     SELECT d.order_id FROM ledger.events e,
            LATERAL (SELECT x.order_id FROM ledger.contacts x WHERE x.event = e.id AND x.sealed IS NOT NULL
-                     LIMIT $1 FOR UPDATE SKIP LOCKED) d
-     WHERE greatest(e.starts_at, e.ends_at) < $2::timestamptz LIMIT $1))
+                       AND (NOT e.goods OR (SELECT o.created_at FROM ledger.orders o WHERE o.id = x.order_id)
+                           < $1::timestamptz)
+                     LIMIT $2 FOR UPDATE SKIP LOCKED) d
+     WHERE e.goods OR greatest(e.starts_at, e.ends_at) < $1::timestamptz LIMIT $2))
 `
 
-// Erases the contacts of events that ended before the given time.
-func (q *Queries) ContactsExpire(ctx context.Context, count int32, before time.Time) (int64, error) {
-	result, err := q.db.ExecContext(ctx, ContactsExpire, count, before)
+// Erases the contacts of events that ended before the given time, and of orders of goods that were opened before it.
+func (q *Queries) ContactsExpire(ctx context.Context, before time.Time, count int32) (int64, error) {
+	result, err := q.db.ExecContext(ctx, ContactsExpire, before, count)
 	if err != nil {
 		return 0, err
 	}
@@ -255,7 +257,8 @@ func (q *Queries) OrderForget(ctx context.Context, id uuid.UUID) (int64, error) 
 }
 
 const OrderToErase = `-- name: OrderToErase :many
-SELECT o.id, o.state, e.starts_at FROM ledger.orders o JOIN ledger.events e ON e.id = o.event
+SELECT o.id, o.state, coalesce(e.starts_at, '0001-01-01Z')::timestamptz AS starts_at
+  FROM ledger.orders o JOIN ledger.events e ON e.id = o.event
     WHERE o.id = $1 FOR NO KEY UPDATE OF o
 `
 
@@ -266,6 +269,7 @@ type OrderToEraseRow struct {
 }
 
 // Locks the order first, like every transaction that changes its tickets.
+// An order of goods has no tickets to wait for.
 func (q *Queries) OrderToErase(ctx context.Context, id uuid.UUID) ([]OrderToEraseRow, error) {
 	rows, err := q.db.QueryContext(ctx, OrderToErase, id)
 	if err != nil {
@@ -390,11 +394,12 @@ const RefundReasonsExpire = `-- name: RefundReasonsExpire :one
 SELECT ledger.refund_reasons_erase(ARRAY(
     SELECT o.id FROM ledger.refunds r JOIN ledger.orders o ON o.id = r.order_id JOIN ledger.events e ON e.id = o.event
      WHERE r.reason <> '' AND r.fingerprint IS NOT NULL AND r.mass IS NULL
-       AND e.starts_at < $1::timestamptz
+       AND coalesce(e.starts_at, r.created_at) < $1::timestamptz
      LIMIT $2 FOR NO KEY UPDATE OF o SKIP LOCKED))::bigint AS erased
 `
 
-// Erases the refund reasons of events that began before a time. It locks the orders first, as refunds do.
+// Erases the refund reasons of events that began before a time, and of refunds of goods that were made before it. It
+// locks the orders first, as refunds do.
 func (q *Queries) RefundReasonsExpire(ctx context.Context, before time.Time, count int32) (int64, error) {
 	row := q.db.QueryRowContext(ctx, RefundReasonsExpire, before, count)
 	var erased int64
@@ -427,7 +432,8 @@ func (q *Queries) SandboxReturnURLsExpire(ctx context.Context, before time.Time,
 }
 
 const TicketToErase = `-- name: TicketToErase :many
-SELECT o.id, e.starts_at, EXISTS (SELECT 1 FROM ledger.ticket_chain(t.id) c JOIN ledger.tickets x ON x.id = c.ticket
+SELECT o.id, e.starts_at::timestamptz AS starts_at,
+    EXISTS (SELECT 1 FROM ledger.ticket_chain(t.id) c JOIN ledger.tickets x ON x.id = c.ticket
     WHERE x.voided_at IS NULL)::boolean AS live
   FROM ledger.tickets t JOIN ledger.orders o ON o.id = t.order_id JOIN ledger.events e ON e.id = t.event
       WHERE t.id = $1 FOR NO KEY UPDATE OF o

@@ -15,7 +15,7 @@ BEGIN
     UPDATE ledger.catalog_version SET ver = ver + 1;
     INSERT INTO ledger.mass_refunds(id, event, reason, actor, begun_at)
         VALUES (p_mass, p_event, p_reason, p_actor, p_now);
-    INSERT INTO ledger.mail_notices(event, kind) SELECT p_event, 'cancelled' WHERE ledger.mail_on();
+    INSERT INTO ledger.mail_notices(event, kind) SELECT p_event, 'cancelled' WHERE ledger.mail_on() AND NOT e.goods;
     RETURN 0;
 END $$;
 
@@ -113,7 +113,7 @@ BEGIN
     SELECT x.* INTO e FROM ledger.events x WHERE x.id = p_event FOR NO KEY UPDATE;
     IF NOT FOUND THEN RETURN -1; END IF;
     IF e.cancelled_at IS NOT NULL THEN RETURN 2; END IF;
-    IF e.starts_at > p_now THEN RETURN 3; END IF;
+    IF NOT e.goods AND e.starts_at > p_now THEN RETURN 3; END IF;
     IF e.state <> 'closed' AND coalesce(e.sales_until, e.ends_at, 'infinity') > p_now THEN RETURN 4; END IF;
     UPDATE ledger.events SET recognised_at = coalesce(recognised_at, p_now), recognitions = recognitions + 1
         WHERE id = p_event RETURNING recognitions INTO e.recognitions;

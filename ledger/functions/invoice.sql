@@ -1,7 +1,7 @@
 -- Invoices and credit notes.
 
 -- Creates the missing invoice and credit notes of an order, and returns their number. The number series stays locked
--- until the commit, which keeps it gapless. An order gets no documents before its tickets are issued.
+-- until the commit, which keeps it gapless. An order gets no documents before it is issued.
 CREATE OR REPLACE FUNCTION ledger.invoices_make(p_order uuid, p_now timestamptz) RETURNS int LANGUAGE plpgsql AS $$
 #variable_conflict use_column
 DECLARE
@@ -14,7 +14,7 @@ DECLARE
     r record;
 BEGIN
     SELECT x.id, x.event, x.currency INTO o FROM ledger.orders x WHERE x.id = p_order FOR NO KEY UPDATE;
-    IF NOT FOUND OR NOT EXISTS (SELECT 1 FROM ledger.tickets t WHERE t.order_id = p_order)
+    IF NOT FOUND OR NOT ledger.order_was_issued(p_order)
         OR NOT ledger.order_gets(p_order, 'invoice') THEN RETURN 0; END IF;
     FOR r IN SELECT NULL::uuid AS refund, 'invoice' AS kind, sum(l.face + l.fee)::bigint AS net,
         sum(l.tax)::bigint AS tax FROM ledger.order_lines l WHERE l.order_id = p_order
@@ -71,16 +71,23 @@ BEGIN
                 WHERE i.order_id = t.order_id AND i.refund IS NULL OFFSET 0)
               ORDER BY 1 LIMIT p_count)
             UNION
+            (SELECT g.id FROM ledger.events e,
+                LATERAL (SELECT o.id FROM ledger.orders o WHERE o.event = e.id AND o.id > p_after
+                    AND EXISTS (SELECT 1 FROM ledger.order_events v
+                        WHERE v.order_id = o.id AND v.to_state = ledger.order_state('issued') OFFSET 0)
+                    AND NOT EXISTS (SELECT 1 FROM ledger.invoices i
+                        WHERE i.order_id = o.id AND i.refund IS NULL OFFSET 0) ORDER BY o.id LIMIT p_count) g
+              WHERE e.goods ORDER BY 1 LIMIT p_count)
+            UNION
             (SELECT DISTINCT f.order_id FROM ledger.refunds f
-                WHERE f.order_id > p_after AND f.lines AND EXISTS (SELECT 1 FROM ledger.tickets t
-                WHERE t.order_id = f.order_id OFFSET 0)
+                WHERE f.order_id > p_after AND f.lines AND ledger.order_was_issued(f.order_id)
                 AND NOT EXISTS (SELECT 1 FROM ledger.invoices i
                     WHERE i.order_id = f.order_id AND i.refund = f.id OFFSET 0) ORDER BY 1 LIMIT p_count)
             UNION
             (SELECT DISTINCT d.order_id FROM ledger.disputes d WHERE d.order_id > p_after
                 AND EXISTS (SELECT 1 FROM ledger.order_lines l
                     WHERE l.order_id = d.order_id AND l.refund = d.id OFFSET 0)
-                AND EXISTS (SELECT 1 FROM ledger.tickets t WHERE t.order_id = d.order_id OFFSET 0)
+                AND ledger.order_was_issued(d.order_id)
                 AND NOT EXISTS (SELECT 1 FROM ledger.invoices i
                     WHERE i.order_id = d.order_id AND i.refund = d.id OFFSET 0) ORDER BY 1 LIMIT p_count)) x
          ORDER BY 1 LIMIT p_count);

@@ -12,7 +12,7 @@ BEGIN
     INSERT INTO ledger.mails(order_id, due_at)
         SELECT u.id, now() + p_delay FROM unnest(p_orders) u(id),
                LATERAL (SELECT 1 FROM ledger.contacts c WHERE c.order_id = u.id AND c.addressed OFFSET 0) c
-         WHERE ledger.order_gets(u.id, 'mail');
+         WHERE ledger.order_gets(u.id, 'mail') AND NOT ledger.order_has_goods(u.id);
 END $$;
 
 -- Drops the unsent mails with an order's tickets, before a newer one is queued.

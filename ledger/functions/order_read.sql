@@ -6,6 +6,7 @@ CREATE OR REPLACE FUNCTION ledger.orders_paid(p_orders uuid[]) RETURNS json LANG
 BEGIN
     RETURN array_to_json(ARRAY(SELECT r FROM (
         SELECT w.id, o.event, o.hold, o.state, o.attempt, h.segment, e.uid AS "EventUID", e.valid_until AS "ValidUntil",
+               e.goods,
                ARRAY(SELECT y FROM (SELECT l.seat, l.type FROM ledger.order_lines l WHERE l.order_id = w.id
                    ORDER BY l.seat) y) AS lines,
                ARRAY(SELECT y FROM (SELECT p.id, p.order_id AS "OrderID", p.provider, p.provider_ref AS "ProviderRef",
@@ -14,7 +15,7 @@ BEGIN
           FROM unnest(p_orders) w(id),
                LATERAL (SELECT x.event, x.hold, x.state, x.attempt FROM ledger.orders x WHERE x.id = w.id OFFSET 0) o,
                LATERAL (SELECT x.segment FROM ledger.holds x WHERE x.id = o.hold OFFSET 0) h,
-               LATERAL (SELECT x.uid, coalesce(x.ends_at, x.starts_at + interval '24 hours') AS valid_until
+               LATERAL (SELECT x.uid, x.goods, coalesce(x.ends_at, x.starts_at + interval '24 hours') AS valid_until
                    FROM ledger.events x WHERE x.id = o.event OFFSET 0) e
          WHERE o.state = ledger.order_state('paid') AND NOT ledger.halted()) r));
 END $$;

@@ -101,6 +101,10 @@ BEGIN
          WHERE v_out[t.o] = 0;
     GET DIAGNOSTICS v_count = ROW_COUNT;
     SELECT count(*) INTO v_want FROM ledger.order_lines l WHERE l.order_id = ANY (v_orders);
+    IF v_count < v_want THEN -- goods get no tickets
+        SELECT count(*) INTO v_want FROM ledger.order_lines l WHERE l.order_id = ANY (ARRAY(
+            SELECT u.id FROM unnest(v_orders) u(id) WHERE NOT ledger.order_has_goods(u.id)));
+    END IF;
     IF v_count < v_want THEN -- an adoption has moved the other tickets to the order
         SELECT count(*) INTO v_count FROM ledger.tickets t WHERE t.order_id = ANY (v_orders) AND t.voided_at IS NULL;
     END IF;

@@ -14,7 +14,7 @@ BEGIN
         FROM ledger.late_payments l WHERE l.payment = p_payment)
         OR EXISTS (SELECT 1 FROM ledger.refunds r WHERE r.payment = p_payment)
         OR NOT EXISTS (SELECT 1 FROM ledger.events e WHERE e.id = o.event AND e.cancelled_at IS NULL
-            AND e.starts_at > p_now)
+            AND (e.goods OR e.starts_at > p_now))
         OR EXISTS (SELECT 1 FROM ledger.orders x WHERE x.hold = o.hold
             AND x.state NOT IN (ledger.order_state('expired'), ledger.order_state('cancelled')))
         -- its capture failed, and its seats are still being freed

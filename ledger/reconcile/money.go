@@ -48,6 +48,14 @@ func checkOrders(ctx context.Context, r *reconciler) error {
 		r.addBreak(seatRow(s.Event, s.Seat), "it is sold to order %s, which is %s or has no line for it", s.OrderID,
 			ledger.OrderStateName(s.State))
 	}
+	freed, err := r.q.BreaksOfWriteOffs(ctx, r.event)
+	if err != nil {
+		return err
+	}
+	for _, w := range freed {
+		r.addBreak(seatRow(w.Event, w.Seat), "order %s was refunded without restocking it, but it is not sold to that order",
+			w.OrderID)
+	}
 	until, err := r.sellingUntil(ctx)
 	if err != nil {
 		return err

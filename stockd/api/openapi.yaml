@@ -2471,10 +2471,14 @@ components:
     NewEvent:
       type: object
       additionalProperties: false
-      required: [slug, name, starts_at, currency, prices]
-      if: {not: {required: [categories]}}
-      then: {required: [chart]}
+      required: [slug, name, currency]
+      if: {not: {required: [stock]}}
+      then: {required: [starts_at, prices], if: {not: {required: [categories]}}, then: {required: [chart]}}
       properties:
+        stock: {type: array, description: 'Creates a sale of goods, which has no chart, starts_at, ends_at, doors_at, types, access or prices.', minItems: 1, maxItems: 64, items: {$ref: '#/components/schemas/NewSKU'}}
+        holds: {$ref: '#/components/schemas/WhoHolds'}
+        external_invoices: {type: boolean, description: Whether externally paid orders get invoices.}
+        external_mail: {type: boolean, description: Whether externally paid orders get mail. Never for goods.}
         categories: {type: array, description: 'For a dry run, in place of a chart that is not imported yet. The answer has no capacity.', maxItems: 64, items: {type: string}}
         slug: {type: string, pattern: '^[a-z0-9][a-z0-9-]{0,62}$'}
         name: {$ref: '#/components/schemas/Name'}
@@ -2512,11 +2516,40 @@ components:
         limits: {tid: 6}
         open: true
 
+    WhoHolds: {type: string, description: 'Who may create holds. key: only API keys; the counts stay public. A new event has public.', enum: [public, key]}
+
+    NewSKU:
+      type: object
+      additionalProperties: false
+      required: [sku, quantity, face]
+      properties:
+        sku: {type: string, pattern: '^[A-Za-z0-9][A-Za-z0-9._/-]{0,63}$'}
+        name: {type: string, description: 'Missing: the SKU.', maxLength: 64}
+        quantity: {type: integer, minimum: 1, maximum: 1000000}
+        face: {$ref: '#/components/schemas/NewAmount'}
+        fee: {$ref: '#/components/schemas/NewAmount'}
+        tax: {$ref: '#/components/schemas/NewAmount'}
+
+    SKU:
+      type: object
+      additionalProperties: false
+      required: [sku, name, quantity, face, fee, tax]
+      properties:
+        sku: {type: string}
+        name: {type: string}
+        quantity: {type: integer, description: Including held and sold units.}
+        face: {$ref: '#/components/schemas/Amount'}
+        fee: {$ref: '#/components/schemas/Amount'}
+        tax: {$ref: '#/components/schemas/Amount'}
+
     NewPrice:
       type: object
       additionalProperties: false
-      required: [category, type, face]
+      required: [face]
+      if: {not: {required: [sku]}}
+      then: {required: [category, type]}
       properties:
+        sku: {type: string, description: 'In a sale of goods, in place of category and type.'}
         category: {$ref: '#/components/schemas/Name'}
         type: {$ref: '#/components/schemas/Name'}
         face: {$ref: '#/components/schemas/NewAmount'}
@@ -2563,6 +2596,9 @@ components:
       minProperties: 1
       properties:
         state: {type: string, enum: [on_sale, paused, closed]}
+        holds: {$ref: '#/components/schemas/WhoHolds'}
+        external_invoices: {type: boolean, description: Whether externally paid orders get invoices.}
+        external_mail: {type: boolean, description: Whether externally paid orders get mail. Never for goods.}
         time_zone: {$ref: '#/components/schemas/TimeZone'}
         ends_at: {description: Tickets are valid until then., $ref: '#/components/schemas/Time'}
         sales_until: {description: From then on only the box office makes new holds., $ref: '#/components/schemas/Time'}
@@ -2825,8 +2861,15 @@ components:
     Event:
       type: object
       additionalProperties: false
-      required: [id, slug, name, chart, state, version, starts_at, venue, currency, room, types, categories, prices, hold_ttl_s, max_hold_ttl_s, limits, capacity]
+      required: [id, slug, name, state, version, venue, currency, room, types, categories, prices, hold_ttl_s, max_hold_ttl_s, limits, capacity]
+      if: {not: {required: [goods]}}
+      then: {required: [chart, starts_at]}
       properties:
+        goods: {type: boolean, description: 'True for a sale of goods. Each SKU is also an area and a category, and the only type is item.'}
+        stock: {type: array, items: {$ref: '#/components/schemas/SKU'}}
+        holds: {$ref: '#/components/schemas/WhoHolds'}
+        external_invoices: {type: boolean, description: Whether externally paid orders get invoices.}
+        external_mail: {type: boolean, description: Whether externally paid orders get mail. Never for goods.}
         mail: {type: boolean, description: True where tickets are sent by mail.}
         id: {$ref: '#/components/schemas/EventID'}
         slug: {type: string}
@@ -3105,11 +3148,12 @@ components:
             additionalProperties: false
             if: {required: [seat]}
             then: {not: {required: [area]}}
-            else: {required: [area]}
+            else: {if: {not: {required: [sku]}}, then: {required: [area]}}
             properties:
+              sku: {type: string, description: 'In a sale of goods, in place of seat or area.', minLength: 1, maxLength: 64}
               seat: {type: string, minLength: 1, maxLength: 100}
               area: {type: string, minLength: 1, maxLength: 100}
-              quantity: {type: integer, description: With an area., minimum: 1, maximum: 64}
+              quantity: {type: integer, description: With an area or a SKU., minimum: 1, maximum: 64}
               type: {type: string, description: 'Ticket type. Missing: the first of the event.', minLength: 1, maxLength: 200}
         best_available:
           type: object
@@ -3166,6 +3210,7 @@ components:
       properties:
         seat: {type: string}
         area: {type: string}
+        sku: {type: string, description: In a sale of goods.}
         unit: {type: integer}
         section: {type: string}
         section_name: {$ref: '#/components/schemas/SectionName'}
@@ -3291,7 +3336,7 @@ components:
           items:
             type: object
             additionalProperties: false
-            required: [id, number, event, event_name, starts_at, state, total, currency, created_at, places, buyer, found_by]
+            required: [id, number, event, event_name, state, total, currency, created_at, places, buyer, found_by]
             properties:
               id: {$ref: '#/components/schemas/OrderID'}
               number: {$ref: '#/components/schemas/OrderNumber'}
@@ -3415,13 +3460,14 @@ components:
       properties:
         items:
           type: array
-          description: 'Which of the order''s lines, by seat, or by area and unit. Missing: all that it still has.'
+          description: 'Which of the order''s lines, by seat, by area and unit, or by sku and unit. Missing: all that it still has.'
           minItems: 1
           maxItems: 1000
           items:
             type: object
             additionalProperties: false
-            properties: {seat: {type: string, maxLength: 200}, area: {type: string, maxLength: 200}, unit: {type: integer, minimum: 1}}
+            properties: {seat: {type: string, maxLength: 200}, area: {type: string, maxLength: 200}, sku: {type: string, maxLength: 64}, unit: {type: integer, minimum: 1}}
+        restock: {type: boolean, description: 'false: the items are never sold again. Needs an API key. Missing: true.'}
         reason: {type: string, description: For people., maxLength: 200}
       example: {items: [{seat: N-12-7}], reason: One of us is ill}
 
@@ -3432,6 +3478,7 @@ components:
       properties:
         id: {type: string, pattern: '^ref_[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$'}
         state: {type: string, description: 'decided: the money is on its way; sent; failed: the provider could not send it, and it is retried unless it is `rejected`.', enum: [decided, sent, failed]}
+        restock: {type: boolean, description: False if its items are not sold again.}
         rejected: {type: boolean, description: The provider has rejected it permanently. The amount is still owed.}
         paid_directly: {description: The part of the amount that was paid by other means., $ref: '#/components/schemas/Amount'}
         paid_reference: {type: string, description: The reference of that payment.}

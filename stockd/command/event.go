@@ -6,7 +6,7 @@ import (
 )
 
 type eventCommand struct {
-	Create   eventCreate   `cmd:"" help:"Create an event from a seat map and flags, or from a JSON file."`
+	Create   eventCreate   `cmd:"" help:"Create an event from a seat map, a list of SKUs or a JSON file."`
 	Import   eventImport   `cmd:"" help:"Import a seat map: a spreadsheet, a pretix seating plan or ticketrush-chart/1."`
 	Open     eventOpen     `cmd:"" help:"Put an event on sale, or resume a paused sale."`
 	Pause    eventPause    `cmd:"" help:"Pause the sale: reject new holds until it is opened again."`

@@ -16,7 +16,7 @@ type allocationCommands struct {
 	Move        eventMove        `cmd:"" help:"Move free seats or units to another allocation, now or at a set time."`
 	Moves       eventMoves       `cmd:"" help:"List planned and completed allocation moves."`
 	CancelMove  eventCancelMove  `cmd:"" help:"Cancel a planned allocation move."`
-	Capacity    eventCapacity    `cmd:"" help:"Change the capacity of a standing area."`
+	Capacity    eventCapacity    `cmd:"" help:"Change the capacity of a standing area, or a SKU's quantity."`
 }
 
 // stockChange holds the arguments and flags shared by commands that change allocations or capacity.

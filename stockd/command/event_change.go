@@ -32,14 +32,15 @@ type eventChange struct {
 	OpensAt      *string           `placeholder:"TIME" help:"When the sale opens. An empty value opens it immediately."`
 	RefundsUntil *string           `placeholder:"TIME" help:"Deadline for refunds requested by buyers. An empty value disables them."`
 	AddType      []string          `sep:"none" placeholder:"TYPE" help:"Add a ticket type. It needs a --price."`
-	Price        []string          `sep:"none" placeholder:"CATEGORY/TYPE=FACE[+FEE[+TAX]]" help:"Set a price, such as A/adult=89.50."`
+	Price        []string          `sep:"none" placeholder:"CATEGORY/TYPE=FACE[+FEE[+TAX]]" help:"Set a price, such as A/adult=89.50; for goods, EU42=139."`
 	RemovePrice  []string          `sep:"none" placeholder:"CATEGORY/TYPE" help:"Remove a price."`
 	Access       map[string]string `mapsep:"none" placeholder:"TYPE=WHO" help:"Who may buy a ticket type: everybody, code, key or nobody."`
 	Limit        map[string]int    `placeholder:"BY=N" help:"Ticket limit per tid (visitor), account or document; 0 means unlimited."`
 	HoldTTL      *int              `name:"hold-ttl-s" placeholder:"N" help:"TTL of a new hold, in seconds."`
 	MaxHoldTTL   *int              `name:"max-hold-ttl-s" placeholder:"N" help:"Maximum TTL of a hold including extensions, in seconds."`
-	Reason       string            `help:"Reason to record in the audit log."`
-	DryRun       bool              `help:"Validate and show the result without changing anything."`
+	settingFlags
+	Reason string `help:"Reason to record in the audit log."`
+	DryRun bool   `help:"Validate and show the result without changing anything."`
 }
 
 // Run applies the given flags to the event and prints the changes.
@@ -96,7 +97,7 @@ func (con console) printNotes(warnings []string, dry bool) {
 
 // requestBody returns the fields of the change request, except for prices.
 func (e *eventChange) requestBody() (map[string]any, error) {
-	change := map[string]any{}
+	change := e.fields()
 	set := func(name string, value any, named bool) {
 		if named {
 			change[name] = value
@@ -153,6 +154,13 @@ var priceFlag = regexp.MustCompile(`^(.+/.+)=([^=+]+)(?:\+([^=+]+))?(?:\+([^=+]+
 func (e *eventChange) addPrices(ev *shop.Event, change map[string]any) error {
 	var prices, removed []map[string]any
 	for _, text := range e.Price {
+		if sku, amounts, _ := strings.Cut(text, "="); ev.Goods && len(ev.Types) > 0 {
+			if !slices.Contains(ev.Categories, sku) {
+				return fmt.Errorf("--price %q: write a SKU and an amount, as %s=139; the SKUs are %s", text,
+					ev.Categories[0], strings.Join(ev.Categories, ", "))
+			}
+			text = sku + "/" + ev.Types[0] + "=" + amounts
+		}
 		price, err := parsePrice(ev, text)
 		if err != nil {
 			return err

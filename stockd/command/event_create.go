@@ -20,12 +20,14 @@ import (
 
 type eventCreate struct {
 	apiFlags
-	File   string `arg:"" type:"existingfile" help:"A seat map, as for stockd event import; or the event as JSON (schema NewEvent in stockd openapi)."`
+	File   string `arg:"" type:"existingfile" help:"A seat map, as for stockd event import; a table of SKUs; or the event as JSON (schema NewEvent in stockd openapi)."`
 	Chart  string `help:"ID of an imported seat map. Overrides the chart in the JSON file."`
 	Open   bool   `help:"Put the event on sale immediately."`
 	DryRun bool   `help:"Validate and show the result without changing anything."`
+	Goods  bool   `help:"Create a sale of goods from a table with the columns sku, quantity, price and optionally name, fee and tax."`
+	settingFlags
 
-	Sheet eventFlags `embed:"" group:"With a seat map"`
+	Sheet eventFlags `embed:"" group:"With a seat map or a table of SKUs"`
 }
 
 // Help returns the extended help, which explains amounts and drafts.
@@ -35,17 +37,24 @@ func (*eventCreate) Help() string {
   stockd event create hall.xlsx --name "Summer concert" --starts-at "2027-07-24 20:00" \
     --time-zone Europe/Berlin --currency EUR --price Gold=50 --price Gold/child=25
 
+To sell goods from a table of SKUs, without a date or tickets:
+
+  stockd event create sneakers.csv --goods --name "Sneaker drop" --currency EUR --holds key
+
 In JSON, amounts are minor units, or major units in quotes with all decimals: 5000 and "50.00" are both 50.00 EUR.
 Without --open the event is a draft: review its prices and times, then put it on sale with stockd event open.`
 }
 
 // Run creates the event and prints its times and prices.
 func (e *eventCreate) Run(ctx context.Context, con console) error {
-	if !reflect.ValueOf(e.Sheet).IsZero() ||
+	if e.Goods || !reflect.ValueOf(e.Sheet).IsZero() ||
 		slices.Contains([]string{".csv", ".tsv", ".xlsx"}, strings.ToLower(filepath.Ext(e.File))) {
 		file, err := textfile.ReadBytes(e.File, textfile.BytesMax)
 		if err != nil {
 			return failure.ByFile(err)
+		}
+		if e.Goods {
+			return e.fromStockList(ctx, con, file)
 		}
 		return e.fromSheet(ctx, con, file)
 	}
@@ -73,7 +82,7 @@ func (e *eventCreate) Run(ctx context.Context, con console) error {
 }
 
 func (e *eventCreate) print(con console, ev *shop.Event) error {
-	places := fmt.Sprintf("%d places, ", ev.Capacity)
+	places := fmt.Sprintf("%d %s, ", ev.Capacity, stockNoun(ev, "places"))
 	if !e.DryRun {
 		fmt.Fprintf(con.out, "%s  ", ev.ID)
 	} else if ev.Capacity == 0 { // the dry run has not imported the chart
@@ -84,10 +93,10 @@ func (e *eventCreate) print(con console, ev *shop.Event) error {
 	return printEventDetails(ev, con.out)
 }
 
-// body merges --chart and --open into the JSON object in text. It copies all other values verbatim, because decoding
+// body merges the command's flags into the JSON object in text. It copies all other values verbatim, because decoding
 // numbers as floats could change them.
 func (e *eventCreate) body(text []byte) (json.RawMessage, error) {
-	members := map[string]any{}
+	members := e.fields()
 	if e.Chart != "" {
 		members["chart"] = e.Chart
 	}

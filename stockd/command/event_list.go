@@ -21,7 +21,8 @@ func (e *eventList) Run(ctx context.Context, con console) error {
 	out := tabwriter.NewWriter(con.out, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(out, "event\tstate\tstarts\tplaces\tname")
 	for _, ev := range events {
-		fmt.Fprintf(out, "%s\t%s\t%s\t%d\t%q\n", ev.Slug, ev.State, formatVenueTime(&ev, ev.StartsAt), ev.Capacity, ev.Name)
+		fmt.Fprintf(out, "%s\t%s\t%s\t%d\t%q\n", ev.Slug, ev.State, orDash(formatVenueTime(&ev, ev.StartsAt)),
+			ev.Capacity, ev.Name)
 	}
 	return out.Flush()
 }

@@ -27,6 +27,7 @@ func (p itemRef) label() string { return cmp.Or(p.Seat, fmt.Sprint(p.Area, " ", 
 
 type orderItem struct {
 	itemRef
+	SKU   string
 	State string
 	Price struct {
 		Face, Fee, Tax int64
@@ -54,7 +55,7 @@ type eventSell struct {
 	eventName
 	Method     string   `required:"" enum:"cash,card,invoice,free" help:"Payment method: ${enum}."`
 	Seats      []string `xor:"where,count" help:"Sell these seats. Default: the best available."`
-	Area       string   `xor:"where" help:"Sell units of this standing area."`
+	Area       string   `xor:"where" help:"Sell units of this standing area or SKU."`
 	Category   []string `xor:"where" help:"Sell the best available seats in these categories."`
 	Quantity   *int     `xor:"count" help:"Number of tickets. Default: 1."`
 	Type       string   `help:"The ticket type. Default: the event's first."`
@@ -119,6 +120,9 @@ func (e *eventSell) Run(ctx context.Context, con console) error {
 	}
 	fmt.Fprintf(con.out, "%s  %s, %s\n", order.ID, summarizeItems(hold.Items),
 		strings.Replace(e.Method, "free", "waived", 1))
+	if hold.Items[0].SKU != "" { // goods have no tickets
+		return nil
+	}
 	var pdf []byte
 	file := cmp.Or(e.Out, "tickets-"+order.Number+".pdf")
 	if err = callAPI(ctx, api, http.MethodGet, path+"/tickets.pdf", nil, &pdf); err == nil {
@@ -133,10 +137,11 @@ func (e *eventSell) Run(ctx context.Context, con console) error {
 
 type eventRefund struct {
 	apiFlags
-	Order  string   `arg:"" help:"The order's ID, as shown in the till report and the guest list."`
-	Seats  []string `help:"Refund only these seats or units, such as N-1-3 or 'floor 7'. Default: all."`
-	Reason string   `help:"Reason for the refund."`
-	DryRun bool     `help:"Show the seats and the amount without refunding."`
+	Order     string   `arg:"" help:"The order's ID, as shown in the till report and the guest list."`
+	Seats     []string `help:"Refund only these seats or units, such as N-1-3 or 'floor 7'. Default: all."`
+	Reason    string   `help:"Reason for the refund."`
+	NoRestock bool     `help:"Do not sell the seats or units again."`
+	DryRun    bool     `help:"Show the seats and the amount without refunding."`
 }
 
 // Run refunds the selected tickets of an order.
@@ -164,9 +169,16 @@ func (e *eventRefund) Run(ctx context.Context, con console) error {
 		fmt.Fprintf(con.out, "%s; dry run: nothing was refunded\n", summarizeItems(lines))
 		return nil
 	}
-	err = callAPI(ctx, api, http.MethodPost, path+"/refunds", map[string]any{"items": items, "reason": e.Reason}, nil)
+	body, effects := map[string]any{"items": items, "reason": e.Reason}, ""
+	if lines[0].SKU == "" {
+		effects = "; the tickets are void"
+	}
+	if e.NoRestock {
+		body["restock"], effects = false, effects+"; not restocked"
+	}
+	err = callAPI(ctx, api, http.MethodPost, path+"/refunds", body, nil)
 	if err == nil {
-		fmt.Fprintf(con.out, "%s refunded; the tickets are void\n", summarizeItems(lines))
+		fmt.Fprintf(con.out, "%s refunded%s\n", summarizeItems(lines), effects)
 	}
 	return err
 }

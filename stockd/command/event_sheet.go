@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"net/url"
 	"path/filepath"
 	"regexp"
@@ -23,17 +24,19 @@ import (
 
 // eventFlags holds the flags that describe an event created from a seat map rather than from JSON.
 type eventFlags struct {
-	Name     string   `placeholder:"TEXT" help:"The event's name. Required."`
-	StartsAt string   `placeholder:"TIME" help:"Start in the venue's local time, such as '2027-07-24 20:00'. Required."`
-	TimeZone string   `placeholder:"ZONE" help:"The venue's IANA time zone, such as Europe/Berlin. Required."`
-	Currency string   `placeholder:"CODE" help:"ISO 4217 currency code, such as EUR. Required."`
-	Price    []string `sep:"none" placeholder:"CATEGORY[/TYPE]=FACE[+FEE[+TAX]]" help:"A price, such as Gold=50 or Gold/child=24.50. Repeat it for each category on sale."`
-	Slug     string   `placeholder:"NAME" help:"The event's name in URLs and commands. Default: derived from its name and date."`
-	Venue    string   `placeholder:"TEXT" help:"The venue's name."`
-	EndsAt   string   `placeholder:"TIME" help:"When the event ends."`
-	OpensAt  string   `placeholder:"TIME" help:"When the sale opens."`
-	Room     string   `placeholder:"NAME" help:"The event's waiting room."`
-	Stage    string   `placeholder:"PLACE" help:"Position of the stage: top, bottom, left, right, or coordinates such as 350,20."`
+	Name       string         `placeholder:"TEXT" help:"The event's name. Required."`
+	StartsAt   string         `placeholder:"TIME" help:"Start in the venue's local time, such as '2027-07-24 20:00'. Not for goods."`
+	TimeZone   string         `placeholder:"ZONE" help:"The venue's IANA time zone, such as Europe/Berlin. Optional for goods."`
+	Currency   string         `placeholder:"CODE" help:"ISO 4217 currency code, such as EUR. Required."`
+	Price      []string       `sep:"none" placeholder:"CATEGORY[/TYPE]=FACE[+FEE[+TAX]]" help:"A price, such as Gold=50 or Gold/child=24.50. Repeat it for each category on sale."`
+	Slug       string         `placeholder:"NAME" help:"The event's name in URLs and commands. Default: derived from its name and date."`
+	Venue      string         `placeholder:"TEXT" help:"The venue's name."`
+	EndsAt     string         `placeholder:"TIME" help:"When the event ends."`
+	OpensAt    string         `placeholder:"TIME" help:"When the sale opens."`
+	SalesUntil string         `placeholder:"TIME" help:"When the sale ends. Default: at the start; for goods, never."`
+	Limit      map[string]int `placeholder:"BY=N" help:"Purchase limit per tid (visitor), account or document."`
+	Room       string         `placeholder:"NAME" help:"The event's waiting room."`
+	Stage      string         `placeholder:"PLACE" help:"Position of the stage: top, bottom, left, right, or coordinates such as 350,20."`
 }
 
 // fromSheet creates an event from a seat map file and the command's flags. It validates the seat map and the event with
@@ -58,6 +61,7 @@ func (e *eventCreate) fromSheet(ctx context.Context, con console, file []byte) e
 	if err := e.Sheet.addPrices(hall.Categories, body); err != nil {
 		return failure.ByMisuse(err)
 	}
+	maps.Copy(body, e.fields())
 	body["open"], body["categories"] = e.Open, hall.Categories
 	ev, err := api.CheckEvent(ctx, body)
 	if err != nil {
@@ -81,8 +85,14 @@ func (e *eventCreate) fromSheet(ctx context.Context, con console, file []byte) e
 // requestBody returns the fields of the creation request, except for the chart and prices.
 func (f *eventFlags) requestBody() (map[string]any, error) {
 	if f.Name == "" || f.StartsAt == "" || f.TimeZone == "" || f.Currency == "" {
-		return nil, errors.New("an event from a seat map needs --name, --starts-at, --time-zone, --currency and --price")
+		return nil, errors.New("an event from a seat map needs --name, --starts-at, --time-zone, --currency and " +
+			"--price; a table of SKUs needs --goods")
 	}
+	return f.commonFields()
+}
+
+// commonFields returns the fields that an event from a seat map shares with a sale of goods.
+func (f *eventFlags) commonFields() (map[string]any, error) {
 	if _, err := time.LoadLocation(f.TimeZone); err != nil {
 		return nil, fmt.Errorf("--time-zone %q: write its IANA name, as Europe/Berlin", f.TimeZone)
 	}
@@ -92,7 +102,11 @@ func (f *eventFlags) requestBody() (map[string]any, error) {
 	}
 	body := map[string]any{"name": f.Name, "venue": f.Venue, "time_zone": f.TimeZone, "currency": f.Currency,
 		"room": f.Room, "slug": cmp.Or(f.Slug, makeSlug(f.Name, f.StartsAt))}
-	for member, text := range map[string]string{"starts_at": f.StartsAt, "ends_at": f.EndsAt, "opens_at": f.OpensAt} {
+	if len(f.Limit) > 0 {
+		body["limits"] = f.Limit
+	}
+	for member, text := range map[string]string{"starts_at": f.StartsAt, "ends_at": f.EndsAt, "opens_at": f.OpensAt,
+		"sales_until": f.SalesUntil} {
 		if text == "" {
 			continue
 		}
@@ -145,7 +159,7 @@ func makeSlug(name, start string) string {
 }
 
 func flagForField(member string) string {
-	return "--" + strings.NewReplacer("_", "-", "prices", "price", "types", "price").Replace(member)
+	return "--" + strings.NewReplacer("_", "-", "prices", "price", "types", "price", "limits", "limit").Replace(member)
 }
 
 // replacePointersWithFlags rewrites the field errors in an API problem to name flags instead of JSON pointers.

@@ -41,10 +41,22 @@ func printEventDetails(ev *shop.Event, to io.Writer) error {
 		fmt.Fprintf(out, "type %s\topen to: %s\n", a.Type, a.Access)
 	}
 	if ev.Limits.Tid > 0 {
-		fmt.Fprintf(out, "per visitor\tat most %d tickets\n", ev.Limits.Tid)
+		fmt.Fprintf(out, "per visitor\tat most %d %s\n", ev.Limits.Tid, stockNoun(ev, "tickets"))
+	}
+	if ev.Holds == "key" {
+		fmt.Fprintln(out, "holds\tby API key only")
+	}
+	if ev.ExternalInvoices {
+		fmt.Fprintln(out, "invoices\talso for external payments")
+	}
+	if ev.ExternalMail {
+		fmt.Fprintln(out, "mail\talso for external payments")
 	}
 	if err := out.Flush(); err != nil {
 		return err
+	}
+	if ev.Goods {
+		return printStock(ev, to)
 	}
 	fmt.Fprintf(out, "category\ttype\tface\tfee\ttax\ta ticket costs\n")
 	for _, p := range ev.Prices {
@@ -90,8 +102,12 @@ func (e *eventShow) Run(ctx context.Context, con console) error {
 	if err != nil {
 		return err
 	}
-	fmt.Fprintf(con.out, "%s  %s\n%s, version %d; starts %s; room %q\n%d places: %d free, %d held, %d sold\n",
-		ev.ID, ev.Name, ev.State, ev.Version, ev.StartsAt, ev.Room, t.Capacity, t.Free, t.Held, t.Sold)
+	kind := "starts " + ev.StartsAt
+	if ev.Goods {
+		kind = "goods"
+	}
+	fmt.Fprintf(con.out, "%s  %s\n%s, version %d; %s; room %q\n%d %s: %d free, %d held, %d sold\n",
+		ev.ID, ev.Name, ev.State, ev.Version, kind, ev.Room, t.Capacity, stockNoun(&ev, "places"), t.Free, t.Held, t.Sold)
 	if ev.State == "closed" && ev.BoxOfficeState == "on_sale" {
 		fmt.Fprintf(con.out, "the box office sells until %s\n", formatVenueTime(&ev, ev.BoxOfficeUntil))
 	}

@@ -69,11 +69,15 @@ func (s *Service) readPaid(ctx context.Context, ids []uuid.UUID) ([]*ledger.Paid
 	return out, err
 }
 
-// issue signs and commits the tickets of an order.
+// issue signs and commits the tickets of an order. An order of goods is issued without any.
 func (s *Service) issue(ctx context.Context, o *ledger.PaidOrder) error {
 	now := s.config.Now()
 	n := ledger.NewIssue{Order: o.ID, Payment: o.Payments[0].ID}
-	for _, l := range o.Lines {
+	lines := o.Lines
+	if o.Goods {
+		lines = nil
+	}
+	for _, l := range lines {
 		id := steps.TicketID(o.ID, o.Attempt, l.Seat)
 		code := TicketCode{Event: o.EventUID, Ticket: id, Seat: l.Seat, Type: l.Type,
 			ValidFrom: now, ValidUntil: o.ValidUntil}

@@ -161,11 +161,13 @@ func (s *status) addDeadCalls(ctx context.Context, out *admin.Status) {
 func (s *status) event(e *node.Event) admin.Event {
 	counts, _, stale := s.node.Counts(e.Number)
 	counts = e.Areas(counts, counts)
-	starts := e.StartsAt
 	out := admin.Event{
 		ID: "evt_" + e.ID.String(), Slug: e.Slug, Name: e.Name, State: e.State,
-		Version: fmt.Sprintf("%q", fmt.Sprint(e.Version)), StartsAt: &starts, Currency: e.Currency,
+		Version: fmt.Sprintf("%q", fmt.Sprint(e.Version)), Currency: e.Currency,
 		Stale: stale, Sections: []admin.Section{},
+	}
+	if !e.Settings.Goods {
+		out.StartsAt = new(e.StartsAt)
 	}
 	at := map[string]int{}
 	for i := range e.Segments {

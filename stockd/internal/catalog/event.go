@@ -21,7 +21,7 @@ type Event struct {
 	State             string // draft, on_sale, paused, closed
 	Version           int32
 	OpensAt           time.Time // if zero, the sale opens as soon as State is on_sale
-	StartsAt          time.Time
+	StartsAt          time.Time // zero for a sale of goods
 	EndsAt            time.Time // zero if unknown
 	SalesUntil        time.Time // deadline for new holds; if zero, see SaleEnds
 	TimeZone          string    // IANA name of the venue's time zone; empty means UTC
@@ -33,7 +33,9 @@ type Event struct {
 	Organiser         string    // recipient of the revenue; empty for the operator
 	CancelledAt       time.Time // zero unless the event is cancelled
 	RecognisedAt      time.Time // zero until the revenue is recognised
-	Categories, Types []string  // names, indexed by Tier.Category and Tier.Type
+	ClosedAt          time.Time // zero unless an organiser has closed the sale
+	Settings          ledger.EventSettings
+	Categories, Types []string // names, indexed by Tier.Category and Tier.Type
 	About             ledger.About
 	TypeAccess        []string      // access rule for each of Types; empty means unrestricted
 	Former            []FormerTerms // indexed by stock.Terms.Version; the current version is len(Former)
@@ -135,9 +137,25 @@ func (e *Event) SalesOver(now time.Time) bool {
 	return !end.IsZero() && !now.Before(end)
 }
 
-// Over reports whether the event has ended. Without EndsAt, an event ends 24 hours after its start. Nodes evict the
-// stock of past events and load it on demand, for example for a refund or a late payment.
+// GoodsEnd returns the end of a sale of goods: the earliest of SalesUntil, its closing and its cancellation. It is
+// zero if there is none of them.
+func (e *Event) GoodsEnd() (end time.Time) {
+	for _, at := range [...]time.Time{e.SalesUntil, e.ClosedAt, e.CancelledAt} {
+		if !at.IsZero() && (end.IsZero() || at.Before(end)) {
+			end = at
+		}
+	}
+	return end
+}
+
+// Over reports whether the event has ended. Without EndsAt, an event ends 24 hours after its start, and a sale of goods
+// 24 hours after GoodsEnd. Nodes evict the stock of past events and load it on demand, for example for a refund or a
+// late payment.
 func (e *Event) Over(now time.Time) bool {
+	if e.Settings.Goods {
+		end := e.GoodsEnd()
+		return !end.IsZero() && !now.Before(end.Add(24*time.Hour))
+	}
 	end := e.EndsAt
 	if end.IsZero() {
 		end = e.StartsAt.Add(24 * time.Hour)

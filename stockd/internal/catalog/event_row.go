@@ -22,6 +22,7 @@ func (e *Event) withRow(row *ledger.Event) *Event {
 	updated.HoldTTL, updated.MaxTTL, updated.RefundsUntil = row.HoldTTL, row.MaxHoldTTL, row.RefundsUntil
 	updated.CancelledAt, updated.RecognisedAt = row.CancelledAt, row.RecognisedAt
 	updated.About, updated.TypeAccess = row.About, row.TypeAccess
+	updated.Settings, updated.ClosedAt = row.Settings, row.ClosedAt
 	return &updated
 }
 

@@ -43,6 +43,7 @@ type NewEvent struct {
 	OnSale     bool // false creates a draft
 	// ByOrganiser means that the organiser's own API key creates the event, so the room must be open to the organiser.
 	ByOrganiser bool
+	Settings    ledger.EventSettings // with Goods, StartsAt is ignored
 }
 
 // AreaShareDefault is the default maximum number of units per segment of an area; larger areas are sharded. It equals
@@ -97,6 +98,7 @@ func (in *NewEvent) toRow(c *storedChart) (row ledger.Event, seats []ledger.Seat
 		SectionName: map[string]string{},
 		TimeZone:    in.TimeZone, EndsAt: in.EndsAt, SalesUntil: in.SalesUntil,
 		PartOf: stock.PartitionOf, About: in.About, TypeAccess: in.TypeAccess, ByOrganiser: in.ByOrganiser,
+		Settings: in.Settings,
 	}
 	if in.OnSale {
 		row.State = "on_sale"
@@ -177,6 +179,7 @@ func (m *Cache) UpdateEvent(ctx context.Context, e *Event, change ledger.EventCh
 		ID: e.Number, Ver: e.Version, State: e.State, Name: e.Name, Venue: e.Venue, About: e.About,
 		OpensAt: e.OpensAt, EndsAt: e.EndsAt, SalesUntil: e.SalesUntil, RefundsUntil: e.RefundsUntil,
 		TimeZone: e.TimeZone, HoldTTL: e.HoldTTL, MaxHoldTTL: e.MaxTTL, Limits: e.Limits, TypeAccess: e.TypeAccess,
+		Settings: e.Settings,
 	}
 	var err error
 	if row.Tiers, err = validateTiers(e.Tiers, e.Categories, e.Types); err != nil {

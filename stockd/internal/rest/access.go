@@ -17,8 +17,10 @@ import (
 const DefaultKeepAccess = 400 * 24 * time.Hour
 
 // AccessExpiry returns the time at which the tokens of an event's orders and tickets expire. The tokens carry no expiry
-// of their own, so postponing the event extends them.
-func (s *Shared) AccessExpiry(ev *Event) time.Time { return ev.TicketsExpireAt().Add(s.KeepAccess) }
+// of their own, so postponing the event extends them. For goods, the period begins when the sale ends.
+func (s *Shared) AccessExpiry(ev *Event) time.Time {
+	return ev.accessCountsFrom(s.Now()).Add(s.KeepAccess)
+}
 
 // checkOrderToken verifies that text is a token or an unexpired link secret for order id. Once access to the event's
 // orders has expired (see AccessExpiry), only a newly issued link opens the order. checkOrderToken does not read the

@@ -198,6 +198,7 @@ func (ev *Event) SeatNames(id stock.SeatID) SeatNamesDoc {
 type ItemDoc struct {
 	Seat    string `json:"seat,omitempty"`
 	Area    string `json:"area,omitempty"`
+	SKU     string `json:"sku,omitempty"`
 	Unit    int32  `json:"unit,omitempty"`
 	Section string `json:"section"`
 	SeatNamesDoc
@@ -216,7 +217,7 @@ func (ev *Event) Item(id stock.SeatID, typ int16, price PriceDoc) ItemDoc {
 	}
 	doc.Section, doc.SeatNamesDoc = seg.Section, ev.SeatNames(id)
 	if seg.Area {
-		doc.Area, doc.Unit = seg.Section, Unit(seg, id)
+		doc.Area, doc.SKU, doc.Unit = seg.Section, ev.SKU(id), Unit(seg, id)
 	} else {
 		doc.Seat = ev.SeatLabel(id)
 	}

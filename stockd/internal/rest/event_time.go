@@ -42,13 +42,13 @@ func (ev *Event) TicketsExpireAt() time.Time {
 	return ev.EndsAt
 }
 
-// CapRefunds limits a refund deadline to the event's end, or to its start if it has no end.
+// CapRefunds limits a refund deadline to the event's end, or to its start if it has no end. A sale of goods has no limit.
 func (ev *Event) CapRefunds(until time.Time) time.Time {
 	end := ev.EndsAt
 	if end.IsZero() {
 		end = ev.StartsAt
 	}
-	if until.After(end) {
+	if until.After(end) && !ev.Settings.Goods {
 		return end
 	}
 	return until

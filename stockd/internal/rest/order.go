@@ -36,7 +36,7 @@ func (s *Shared) SummarizeEvent(number stock.EventID) (*Event, EventSummary) {
 	if !ok {
 		return nil, EventSummary{}
 	}
-	return ev, EventSummary{Event: PrefixEvent + ev.ID.String(), EventName: ev.Name, StartsAt: FormatTime(ev.StartsAt)}
+	return ev, EventSummary{Event: PrefixEvent + ev.ID.String(), EventName: ev.Name, StartsAt: ev.FormatStart()}
 }
 
 // OrderNumber returns the short order number that buyers and support staff use.

@@ -78,13 +78,22 @@ func (ev *Event) PrintedTime(at time.Time, p PrintOptions) time.Time {
 	return at.In(cmp.Or(p.zone, ev.Location()))
 }
 
-// PrintedDate returns the event's date and time for printing.
+// PrintedDate returns the event's date and time for printing, or "" for a sale of goods.
 func (ev *Event) PrintedDate(p PrintOptions) string {
+	if ev.Settings.Goods {
+		return ""
+	}
 	return p.Lang.When(ev.PrintedTime(ev.StartsAt, p), ev.EndsAt)
 }
 
 // PrintedSeat returns the names of a seat for printing.
 func (ev *Event) PrintedSeat(id stock.SeatID) paper.Place {
 	p := ev.Item(id, 0, PriceDoc{})
+	if p.SKU != "" && p.SectionName != p.SKU {
+		return paper.Place{Section: p.SectionName + " (" + p.SKU + ")"}
+	}
+	if p.SKU != "" {
+		return paper.Place{Section: p.SKU}
+	}
 	return paper.Place{Code: p.Section, Section: p.SectionName, Row: p.Row, Number: p.Number, Space: p.Space}
 }

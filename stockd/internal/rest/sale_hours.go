@@ -8,9 +8,10 @@ import (
 )
 
 // ForBoxOffice returns the event with its sale extended until its tickets expire, which is how long the box office may
-// sell. An event that has no end of sale stays on sale until it is closed, online and at the box office.
+// sell. An event that has no end of sale stays on sale until it is closed, online and at the box office. A sale
+// of goods ends for both at the same time.
 func (ev *Event) ForBoxOffice() *Event {
-	if end := ev.NodeEvent().SaleEnds(); end.IsZero() || !end.Before(ev.TicketsExpireAt()) {
+	if end := ev.NodeEvent().SaleEnds(); end.IsZero() || ev.Settings.Goods || !end.Before(ev.TicketsExpireAt()) {
 		return ev
 	}
 	later := *ev

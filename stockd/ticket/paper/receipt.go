@@ -15,6 +15,7 @@ type Receipt struct {
 	Currency                  string // ISO 4217 code, since symbols such as $ are ambiguous
 	Order                     string // the order's short number
 	Event, When, Venue, State string
+	Goods                     bool   // its lines are items, not tickets
 	Seller                    string // name, address and tax number, on separate lines
 	Paid                      string // for example "Paid with Stripe"
 	Lines                     []ReceiptLine
@@ -80,6 +81,14 @@ func (r *Receipt) PDF(made time.Time) ([]byte, error) {
 	return s.Bytes(), nil
 }
 
+// LinesHeading returns the translation key for the heading of the first column.
+func (r *Receipt) LinesHeading() string {
+	if r.Goods {
+		return "item"
+	}
+	return "ticket"
+}
+
 // Table dimensions in millimetres.
 const (
 	columnGap = 5.0
@@ -101,7 +110,7 @@ func (s *sheet) drawTable(r *Receipt) {
 	for _, l := range r.Lines {
 		fit(l.Face, l.Fee, l.Tax, l.Total)
 	}
-	s.drawRow("TH", true, widths, s.translate("ticket"), head...)
+	s.drawRow("TH", true, widths, s.translate(r.LinesHeading()), head...)
 	s.drawRule()
 	for _, l := range r.Lines {
 		s.drawRow("TD", false, widths, joinNonEmpty(l.Name(), l.Note), l.Face, l.Fee, l.Tax, l.Total)

@@ -28,6 +28,7 @@ type event struct {
 	TimeZone    string    `json:"time_zone"`
 	Types       []string  `json:"types"`
 	Mail        bool      `json:"mail"`
+	Goods       bool      `json:"goods"`
 	State       string    `json:"state"`
 	CancelledAt string    `json:"cancelled_at"`
 	// Document is the API's raw response to a request without a sale code or API key.

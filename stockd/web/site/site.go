@@ -87,6 +87,10 @@ type shop struct {
 	refreshedAt time.Time // time of the last attempt to fetch the event
 }
 
+// goodsMessage replaces the pages if the operator has configured the storefront for a sale of goods.
+const goodsMessage = "This storefront sells tickets, but its event is a sale of goods. Sell goods through your own " +
+	"shop; see docs/own-shop/goods.md."
+
 // Handler returns the storefront's HTTP handler. It panics if an embedded file is invalid, which the tests rule out.
 func Handler(cfg Config) http.Handler {
 	cfg.Provider = cmp.Or(cfg.Provider, "sandbox")
@@ -99,7 +103,13 @@ func Handler(cfg Config) http.Handler {
 			if p.template == "buy.html" {
 				clearCheckout(w, r) // the visitor is shopping again
 			}
-			s.currentSnapshot(r.Context()).pages[p.template][pickLanguage(w, r)]().serve(w, r, "no-cache")
+			current := s.currentSnapshot(r.Context())
+			if current.view.About.Goods {
+				w.Header().Set("Cache-Control", "no-store")
+				http.Error(w, goodsMessage, http.StatusNotFound)
+				return
+			}
+			current.pages[p.template][pickLanguage(w, r)]().serve(w, r, "no-cache")
 		})
 	}
 	if cfg.API != "" {

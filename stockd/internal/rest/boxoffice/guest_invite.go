@@ -75,6 +75,9 @@ func (s *Server) invite(w http.ResponseWriter, r *http.Request, in *invitation) 
 		rest.MarkReplayed(w)
 		return s.writeInvited(ctx, w, in, http.StatusOK)
 	}
+	if err := in.ev.RequireTickets(); err != nil {
+		return err
+	}
 	if !in.ev.CancelledAt.IsZero() || s.Now().After(in.ev.TicketsExpireAt()) {
 		return problem.New(problem.NotOnSale, "The event is over, or was cancelled. If it lasts longer, change its ends_at.").
 			With("state", in.ev.SaleState(s.Now()))

@@ -173,6 +173,9 @@ func (s *Server) PostponeEvent(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
+	if ev.Settings.Goods {
+		return problem.InvalidField("/starts_at", "A sale of goods has no start. Change its opens_at or sales_until.")
+	}
 	var body postponementBody
 	if err := rest.DecodeBody(w, r, rest.VenueBody{To: &body, Zone: ev.TimeZone}, false); err != nil {
 		return err

@@ -170,6 +170,6 @@ func (s *Server) sameAsCreated(ctx context.Context, ev *rest.Event, want *newEve
 		}
 	}
 	return len(differences(first, sent)) == 0 && ev.Slug == want.Slug && ev.ChartID == want.ChartID &&
-		ev.Room == want.Room && ev.Organiser == want.Organiser &&
+		ev.Room == want.Room && ev.Organiser == want.Organiser && ev.Settings.Goods == want.Settings.Goods &&
 		rest.FormatTime(ev.StartsAt) == rest.FormatTime(want.StartsAt), nil
 }

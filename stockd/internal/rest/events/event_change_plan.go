@@ -44,6 +44,10 @@ type EventChangeBody struct {
 	HoldTTL      *int64             `json:"hold_ttl_s,omitempty"`
 	MaxTTL       *int64             `json:"max_hold_ttl_s,omitempty"`
 	Reason       rest.Text          `json:"reason,omitempty"`
+
+	Holds            *string `json:"holds,omitempty"`
+	ExternalInvoices *bool   `json:"external_invoices,omitempty"`
+	ExternalMail     *bool   `json:"external_mail,omitempty"`
 }
 
 // planChange validates a body against the event, and returns the changed event and the record of the change.
@@ -53,12 +57,18 @@ func (s *Server) planChange(ev *rest.Event,
 	if reflect.DeepEqual(b, &EventChangeBody{Reason: b.Reason}) {
 		f.Add("", "Send at least one field to change, such as state, name, prices or sales_until.")
 	}
+	if ev.Settings.Goods {
+		if b.checkGoods(&f); len(f) > 0 {
+			return nil, change, problem.Validation(f...)
+		}
+	}
 	next = new(*ev)
 	b.changeLimits(next, &f) // first, because it depends on the state before the change
 	b.changeTexts(next, &f)
 	b.changeTimes(next, &f)
 	b.changePrices(next, &f)
 	setAccess(next, b.Access, &f)
+	setSettings(next, b.Holds, b.ExternalInvoices, b.ExternalMail, &f)
 	if b.Picture != nil {
 		change.Picture, next.About.Picture = readPicture(*b.Picture, &f)
 	}
@@ -177,6 +187,7 @@ func auditFields(ev *rest.Event) map[string]string {
 		"picture": ev.About.Picture, "time_zone": ev.TimeZone,
 		"hold_ttl_s": fmt.Sprint(ev.HoldTTL.Seconds()), "max_hold_ttl_s": fmt.Sprint(ev.MaxTTL.Seconds()),
 	}
+	addSettings(m, ev)
 	for name, at := range map[string]time.Time{"doors_at": doorsAt(ev), "opens_at": ev.OpensAt, "ends_at": ev.EndsAt,
 		"sales_until": ev.NodeEvent().SaleEnds(), "refunds_until": ev.RefundsUntil} {
 		if !at.IsZero() {

@@ -45,6 +45,11 @@ type EventBody struct {
 	DoorsAt     time.Time         `json:"doors_at,omitzero"`
 	Access      []rest.TypeAccess `json:"access,omitempty"`
 	Categories  []rest.Text       `json:"categories,omitempty"` // replaces Chart in a dry run
+
+	Stock            []stockBody `json:"stock,omitempty"` // makes it a sale of goods
+	Holds            *string     `json:"holds,omitempty"`
+	ExternalInvoices *bool       `json:"external_invoices,omitempty"`
+	ExternalMail     *bool       `json:"external_mail,omitempty"`
 }
 
 // Limits of an event's settings.
@@ -87,7 +92,8 @@ type newEvent struct {
 	limits limitsBody   // as requested, without defaults
 	chart  *chart.Chart // nil in a dry run without a chart
 
-	byOrganiser bool // the request has an organiser's API key
+	chartFile   []byte // the generated chart of a sale of goods
+	byOrganiser bool   // the request has an organiser's API key
 }
 
 // nodeRequest returns the argument for Node.CreateEvent.
@@ -99,7 +105,7 @@ func (want *newEvent) nodeRequest() node.NewEvent {
 		RefundsUntil: want.RefundsUntil,
 		Organiser:    want.Organiser, AreaShare: want.share, Types: want.Types, Tiers: want.Tiers,
 		OnSale: want.State == rest.StateOnSale, About: want.About, TypeAccess: want.TypeAccess,
-		ByOrganiser: want.byOrganiser,
+		ByOrganiser: want.byOrganiser, Settings: want.Settings,
 	}
 }
 
@@ -109,7 +115,7 @@ func (s *Server) newEvent(r *http.Request, key rest.Key, b *EventBody) (want new
 	b.check(&f)
 	s.CheckOrganiser(key, b.Organiser, &f)
 	id, ok := rest.ParseID(b.Chart, rest.PrefixChart)
-	if !ok && b.Categories == nil {
+	if !ok && b.Categories == nil && b.Stock == nil {
 		f.Add("/chart", "Must be a chart ID, which starts with cht_.")
 	}
 	if len(f) > 0 {
@@ -117,7 +123,7 @@ func (s *Server) newEvent(r *http.Request, key rest.Key, b *EventBody) (want new
 	}
 	var hall *chart.Chart
 	categories := rest.ComposeAll(b.Categories)
-	if b.Categories == nil {
+	if b.Categories == nil && b.Stock == nil {
 		info, found, err := s.Node.Chart(r.Context(), id)
 		if err != nil {
 			return want, err
@@ -127,12 +133,22 @@ func (s *Server) newEvent(r *http.Request, key rest.Key, b *EventBody) (want new
 		}
 		hall, categories = info.Chart, info.Compiled.Categories
 	}
+	start := rest.ValueOr(b.StartsAt, time.Time{})
 	ev := newEvent{chart: hall, byOrganiser: key.Organiser != "", Event: rest.Event{
 		ChartID: id, Slug: b.Slug, Name: b.Name.String(), Venue: b.Venue.String(), State: rest.StateDraft,
-		StartsAt: *b.StartsAt, SalesUntil: *b.StartsAt, TimeZone: b.TimeZone, Currency: b.Currency, Room: b.Room,
+		StartsAt: start, SalesUntil: start, TimeZone: b.TimeZone, Currency: b.Currency, Room: b.Room,
 		Organiser: b.Organiser, HoldTTL: seconds(b.HoldTTL, holdTTLDefault),
 		Types: rest.ComposeAll(b.Types), Categories: categories,
 	}}
+	if err := b.apply(&ev); err != nil {
+		return want, err
+	}
+	return ev, nil
+}
+
+// apply sets the optional fields and the prices of a new event.
+func (b *EventBody) apply(ev *newEvent) error {
+	var f problem.FieldErrors
 	ev.MaxTTL = max(seconds(b.MaxTTL, maxTTLDefault), ev.HoldTTL)
 	for into, at := range map[*time.Time]*time.Time{
 		&ev.OpensAt: b.OpensAt, &ev.EndsAt: b.EndsAt, &ev.SalesUntil: b.Until, &ev.RefundsUntil: b.Refunds,
@@ -157,11 +173,17 @@ func (s *Server) newEvent(r *http.Request, key rest.Key, b *EventBody) (want new
 	ev.About.Description = b.Description.CheckLength("/description", 0, descriptionMax, &f)
 	setDoors(&ev.Event, b.DoorsAt, &f)
 	setAccess(&ev.Event, b.Access, &f)
-	ev.Tiers = readPrices(&ev.Event, b.Prices, &f)
-	if checkPriced(&ev.Event, &f); len(f) > 0 {
-		return want, problem.Validation(f...)
+	ev.Settings.Goods = b.Stock != nil
+	setSettings(&ev.Event, b.Holds, b.ExternalInvoices, b.ExternalMail, &f)
+	if !ev.Settings.Goods {
+		ev.Tiers = readPrices(&ev.Event, b.Prices, &f)
+	} else if err := ev.setStock(b.Stock, &f); err != nil {
+		return err
 	}
-	return ev, nil
+	if checkPriced(&ev.Event, &f); len(f) > 0 {
+		return problem.Validation(f...)
+	}
+	return nil
 }
 
 func (b *EventBody) check(f *problem.FieldErrors) {
@@ -178,13 +200,15 @@ func (b *EventBody) check(f *problem.FieldErrors) {
 	if !currencyPattern.MatchString(b.Currency) {
 		f.Add("/currency", "Must be three capital letters (ISO 4217).")
 	}
-	if b.StartsAt == nil {
+	if b.Stock != nil {
+		b.checkGoods(f)
+	} else if b.StartsAt == nil {
 		f.Add("/starts_at", "The start time is required.")
 	}
 	if !rest.IsTimeZone(b.TimeZone) {
 		f.Add("/time_zone", unknownZone, b.TimeZone)
 	}
-	if len(b.Prices) == 0 || len(b.Prices) > pricesMax {
+	if b.Stock == nil && (len(b.Prices) == 0 || len(b.Prices) > pricesMax) {
 		f.Add("/prices", "Must have 1 to %d prices.", pricesMax)
 	}
 	checkSeconds(f, "/hold_ttl_s", b.HoldTTL, TtlMin, holdTTLMax)
@@ -246,13 +270,24 @@ func (s *Server) checkMinimum(ev *rest.Event, pointer string, f *problem.FieldEr
 	least, provider := s.Orders.LeastPayment(ev.Currency)
 	for _, t := range ev.Tiers {
 		if total := t.Face + t.Fee + t.Tax; total > 0 && total < least {
-			f.Add(pointer, "A ticket of category %q, type %q, costs %s %s, and %s takes no less than %s %s. "+
-				"Raise the price, or set it to 0.",
-				rest.NameAt(ev.Categories, t.Category), rest.NameAt(ev.Types, t.Type),
+			what := fmt.Sprintf("A ticket of category %q, type %q,", rest.NameAt(ev.Categories, t.Category),
+				rest.NameAt(ev.Types, t.Type))
+			if ev.Settings.Goods {
+				what = fmt.Sprintf("The SKU %q", rest.NameAt(ev.Categories, t.Category))
+			}
+			f.Add(pointer, "%s costs %s %s, and %s takes no less than %s %s. Raise the price, or set it to 0.", what,
 				money.Format(total, ev.Currency), ev.Currency, provider,
 				money.Format(least, ev.Currency), ev.Currency)
 		}
 	}
+}
+
+// face returns the face value of price i as it was sent.
+func (b *EventBody) face(i int) rest.Amount {
+	if b.Stock != nil {
+		return b.Stock[i].Face
+	}
+	return b.Prices[i].Face
 }
 
 // warnOfCents warns if the prices are so low that the client probably sent major units (euros) where minor units
@@ -260,7 +295,7 @@ func (s *Server) checkMinimum(ev *rest.Event, pointer string, f *problem.FieldEr
 func (b *EventBody) warnOfCents(ev *rest.Event, warn func(string, ...any)) {
 	var highest int64
 	for i, t := range ev.Tiers {
-		if strings.HasPrefix(string(b.Prices[i].Face), `"`) {
+		if strings.HasPrefix(string(b.face(i)), `"`) {
 			return // a quoted amount is unambiguous
 		}
 		highest = max(highest, t.Face)

@@ -12,6 +12,7 @@ import (
 
 // priceBody is a price in a request. Responses use priceRow.
 type priceBody struct {
+	SKU      rest.Text   `json:"sku,omitempty"` // replaces Category and Type in a sale of goods
 	Category rest.Text   `json:"category"`
 	Type     rest.Text   `json:"type"`
 	Face     rest.Amount `json:"face"`
@@ -51,24 +52,41 @@ func hasTier(list []node.Tier, tier node.Tier) bool {
 func readPrices(ev *rest.Event, prices []priceBody, f *problem.FieldErrors) (tiers []node.Tier) {
 	for i, p := range prices {
 		at := "/prices/" + strconv.Itoa(i)
-		tier := priceName{p.Category, p.Type}.find(ev, at, f)
-		for _, part := range []struct {
-			name string
-			from rest.Amount
-			to   *int64
-		}{{"face", p.Face, &tier.Face}, {"fee", p.Fee, &tier.Fee}, {"tax", p.Tax, &tier.Tax}} {
-			if n, wrong := part.from.MinorUnits(ev.Currency); wrong != "" {
-				f.Add(at+"/"+part.name, "%s", wrong)
-			} else if part.from != "" {
-				*part.to = n
-			}
+		name := priceName{p.Category, p.Type}
+		switch {
+		case p.SKU == "":
+		case !ev.Settings.Goods || name != priceName{}:
+			f.Add(at+"/sku", "Allowed only in a sale of goods, in place of category and type.")
+			continue
+		case rest.IndexText(ev.Categories, string(p.SKU)) < 0:
+			f.Add(at+"/sku", "There is no SKU %q; there are %q.", p.SKU, ev.Categories)
+			continue
+		default:
+			name = priceName{p.SKU, goodsType}
 		}
+		tier := name.find(ev, at, f)
+		readAmounts(&tier, p, ev.Currency, at, f)
 		if hasTier(tiers, tier) {
 			f.Add(at, "The price is listed twice.")
 		}
 		tiers = append(tiers, tier)
 	}
 	return tiers
+}
+
+// readAmounts copies the amounts that p has to tier. It adds errors under the JSON pointer at.
+func readAmounts(tier *node.Tier, p priceBody, currency, at string, f *problem.FieldErrors) {
+	for _, part := range []struct {
+		name string
+		from rest.Amount
+		to   *int64
+	}{{"face", p.Face, &tier.Face}, {"fee", p.Fee, &tier.Fee}, {"tax", p.Tax, &tier.Tax}} {
+		if n, wrong := part.from.MinorUnits(currency); wrong != "" {
+			f.Add(at+"/"+part.name, "%s", wrong)
+		} else if part.from != "" {
+			*part.to = n
+		}
+	}
 }
 
 // checkPriced adds an error for each ticket type without a price.

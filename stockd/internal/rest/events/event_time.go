@@ -20,7 +20,7 @@ func checkTimes(ev *rest.Event, f *problem.FieldErrors) {
 		if !ev.OpensAt.Before(ev.SalesUntil) {
 			f.Add("/opens_at", "Sales must open before they end, %s.", ev.FormatLocal(ev.SalesUntil))
 		}
-		if end := ev.TicketsExpireAt(); ev.SalesUntil.After(end) {
+		if end := ev.TicketsExpireAt(); ev.SalesUntil.After(end) && !ev.Settings.Goods {
 			f.Add("/sales_until",
 				"Sales must end while tickets are valid, by %s. A longer event needs a later ends_at.", ev.FormatLocal(end))
 		}
@@ -41,6 +41,7 @@ func checkTimes(ev *rest.Event, f *problem.FieldErrors) {
 // warnOfTimes warns about times that are probably mistyped.
 func warnOfTimes(ev *rest.Event, now time.Time, warn func(string, ...any)) {
 	switch {
+	case ev.Settings.Goods:
 	case !ev.StartsAt.After(now):
 		warn("The event is in the past: it began at %s. Check the year.", ev.FormatLocal(ev.StartsAt))
 		return
@@ -48,7 +49,9 @@ func warnOfTimes(ev *rest.Event, now time.Time, warn func(string, ...any)) {
 		warn("The event is more than %d years ahead: it begins at %s. Check the year.", yearsAhead,
 			ev.FormatLocal(ev.StartsAt))
 	}
-	if ev.NodeEvent().SalesOver(now) {
+	if over := ev.NodeEvent().SalesOver(now); over && ev.Settings.Goods {
+		warn("sales_until is in the past: the sale ended at %s.", ev.FormatLocal(ev.SalesUntil))
+	} else if over {
 		warn("sales_until is in the past: since %s, only the box office can sell.", ev.FormatLocal(ev.SalesUntil))
 	}
 	if !ev.RefundsUntil.IsZero() && !ev.RefundsUntil.After(now) {
@@ -70,7 +73,7 @@ func (b *EventBody) warnOfOffsets(ev *rest.Event, warn func(string, ...any)) {
 		_, written := t.at.Zone()
 		_, there := t.at.In(ev.Location()).Zone()
 		switch {
-		case written == 0 || written == there:
+		case written == 0 || written == there || ev.TimeZone == "" && ev.Settings.Goods:
 		case ev.TimeZone == "":
 			warn("The event has no time_zone, so its tickets say %s. Name the zone of the venue, for example "+
 				"Europe/Berlin.", ev.FormatLocal(ev.StartsAt))

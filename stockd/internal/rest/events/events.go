@@ -26,10 +26,10 @@ type eventDoc struct {
 	ID           string     `json:"id"`
 	Slug         string     `json:"slug"`
 	Name         string     `json:"name"`
-	Chart        string     `json:"chart"`
+	Chart        string     `json:"chart,omitempty"`
 	State        string     `json:"state"`
 	Version      int        `json:"version"`
-	StartsAt     string     `json:"starts_at"`
+	StartsAt     string     `json:"starts_at,omitempty"`
 	EndsAt       string     `json:"ends_at,omitempty"`
 	SalesUntil   string     `json:"sales_until,omitempty"`
 	TimeZone     string     `json:"time_zone,omitempty"`
@@ -52,6 +52,12 @@ type eventDoc struct {
 	Unsold       int        `json:"unsold,omitempty"`
 	Warnings     []string   `json:"warnings,omitempty"` // about likely mistakes in the request
 
+	Goods            bool       `json:"goods,omitempty"`
+	Stock            []stockRow `json:"stock,omitempty"`
+	Holds            string     `json:"holds"`
+	ExternalInvoices bool       `json:"external_invoices"`
+	ExternalMail     bool       `json:"external_mail"`
+
 	BoxOfficeState string `json:"box_office_state"`
 	BoxOfficeUntil string `json:"box_office_until,omitempty"`
 
@@ -65,15 +71,20 @@ type eventDoc struct {
 
 func (s *Server) eventDoc(ev *rest.Event) eventDoc {
 	doc := eventDoc{
-		ID: rest.PrefixEvent + ev.ID.String(), Slug: ev.Slug, Name: ev.Name, Chart: rest.PrefixChart + ev.ChartID.String(),
+		ID: rest.PrefixEvent + ev.ID.String(), Slug: ev.Slug, Name: ev.Name,
 		State:   ev.SaleState(s.Now()),
-		Version: int(ev.Version), StartsAt: rest.FormatTime(ev.StartsAt), TimeZone: ev.TimeZone, Venue: ev.Venue,
+		Version: int(ev.Version), StartsAt: ev.FormatStart(), TimeZone: ev.TimeZone, Venue: ev.Venue,
 		Currency: ev.Currency,
 		Room:     ev.Room, Types: ev.TypeNames(), Categories: ev.Categories,
 		Prices: make([]priceRow, 0, len(ev.Tiers)), HoldTTL: int64(ev.HoldTTL / time.Second),
 		MaxTTL: int64(ev.MaxTTL / time.Second),
-		Limits: limitsOf(ev), Organiser: ev.Organiser, Mail: s.Mail != nil,
+		Limits: limitsOf(ev), Organiser: ev.Organiser,
 		Description: ev.About.Description, Picture: picturePath(ev), Access: accessDocs(ev),
+		Goods: ev.Settings.Goods, Stock: stockRows(ev), Holds: whoHolds(ev),
+		ExternalInvoices: ev.Settings.ExternalInvoices, ExternalMail: ev.Settings.ExternalMail,
+	}
+	if !doc.Goods {
+		doc.Chart, doc.Mail = rest.PrefixChart+ev.ChartID.String(), s.Mail != nil
 	}
 	doc.Capacity, doc.Unsold = totalCapacity(ev)
 	desk := ev.ForBoxOffice()
@@ -159,7 +170,7 @@ func (s *Server) CreateEvent(w http.ResponseWriter, r *http.Request) error {
 	}
 	// Derive the ID from the idempotency key, so that a retry finds the event that the first attempt created.
 	want.ID = rest.AsUUIDv8(rest.HashID("event", req.Scope[:], req.Key[:]))
-	made, err := s.Node.CreateEvent(r.Context(), want.nodeRequest())
+	made, err := s.storeEvent(r.Context(), &want)
 	if errors.Is(err, ledger.ErrExists) {
 		return s.replayEvent(w, r, &want, s.warnings(r.Context(), &want.Event, &body))
 	}
@@ -183,6 +194,11 @@ func (s *Server) CreateEvent(w http.ResponseWriter, r *http.Request) error {
 // event already exists, because then the request is a retry.
 func (s *Server) checkCreate(want *newEvent, body *EventBody, badText *rest.InvalidTextError) error {
 	f := append(checkFaceValues(body.Prices), s.contradictions(&want.Event)...)
+	for i := range f {
+		if want.Settings.Goods && f[i].Pointer == "/prices" {
+			f[i].Pointer = "/stock"
+		}
+	}
 	if badText == nil && len(f) == 0 {
 		return nil
 	}
@@ -227,7 +243,7 @@ func sameEvent(ev *rest.Event, o *newEvent) bool {
 	at := func(t time.Time) int64 { return t.UnixMicro() } // the ledger's precision
 	tiers := func(list []node.Tier) []node.Tier { return slices.SortedFunc(slices.Values(list), compareTiers) }
 	return ev.Slug == o.Slug && rest.SameText(ev.Name, o.Name) && rest.SameText(ev.Venue, o.Venue) &&
-		ev.ChartID == o.ChartID &&
+		ev.ChartID == o.ChartID && ev.Settings == o.Settings &&
 		ev.Currency == o.Currency && ev.Room == o.Room &&
 		at(ev.StartsAt) == at(o.StartsAt) && at(ev.OpensAt) == at(o.OpensAt) && ev.Organiser == o.Organiser &&
 		ev.HoldTTL == o.HoldTTL && ev.MaxTTL == o.MaxTTL &&

@@ -41,6 +41,10 @@ func (s *Server) identifyCaller(r *http.Request, ev *rest.Event) (caller, error)
 	} else if ok {
 		return s.keyCaller(r, ev, &key)
 	}
+	if ev.Settings.KeyHolds {
+		return caller{}, problem.New(problem.Forbidden, "Only the seller's own shop can create holds for this event. Buy "+
+			"there, or send an API key with the role sell.")
+	}
 	if ev.Room == "" {
 		if id, err := uuid.Parse(r.Header.Get("Idempotency-Key")); r.Header.Get("Idempotency-Key") != "" &&
 			(err != nil || id == rest.NilID) {
@@ -217,6 +221,8 @@ func (c *caller) maySell(ev *rest.Event, now time.Time) error {
 	}
 	p := problem.From(err)
 	switch {
+	case ev.Settings.Goods && ev.NodeEvent().SalesOver(now):
+		p.Detail += fmt.Sprintf(" To extend it: `stockd event change %s --sales-until TIME`.", ev.Slug)
 	case staff.NodeEvent().SalesOver(now):
 		p.Detail += fmt.Sprintf(" The event is over. If it lasts longer: `stockd event change %s --ends-at TIME`.",
 			ev.Slug)

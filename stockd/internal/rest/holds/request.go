@@ -1,6 +1,7 @@
 package holds
 
 import (
+	"cmp"
 	"math"
 	"net/http"
 	"slices"
@@ -49,6 +50,7 @@ type buyerBody struct {
 type itemBody struct {
 	Seat     *string `json:"seat,omitempty"`
 	Area     *string `json:"area,omitempty"`
+	SKU      *string `json:"sku,omitempty"`
 	Quantity *int32  `json:"quantity,omitempty"`
 	Type     *string `json:"type,omitempty"`
 }
@@ -88,6 +90,8 @@ func (b *HoldBody) Resolve(ev *rest.Event) (placement.Request, error) {
 	switch {
 	case (b.Items == nil) == (b.Best == nil):
 		f.Add("", "Send either items or best_available.")
+	case b.Best != nil && ev.Settings.Goods:
+		f.Add("/best_available", "This is a sale of goods. Send items, each with a sku and a quantity.")
 	case b.Best != nil:
 		b.Best.resolve(ev, &w, &f)
 	case len(b.Items) == 0 || len(b.Items) > stock.QuantityMax:
@@ -112,7 +116,11 @@ func resolveItems(items []itemBody, ev *rest.Event, w *placement.Request, f *pro
 			f.Add(at+"/type", "There is no ticket type %q; there are %q.", rest.StringValue(it.Type), ev.TypeNames())
 		}
 		switch {
-		case (it.Seat == nil) == (it.Area == nil):
+		case it.SKU != nil && !ev.Settings.Goods:
+			f.Add(at+"/sku", "This event sells tickets, not goods. Send seat or area.")
+		case ev.Settings.Goods && (it.Seat != nil || (it.SKU == nil) == (it.Area == nil)):
+			f.Add(at, "This is a sale of goods. Send a sku and a quantity.")
+		case it.SKU == nil && (it.Seat == nil) == (it.Area == nil):
 			f.Add(at, "Send either seat or area.")
 		case it.Seat != nil:
 			resolveSeat(it, at, typ, ev, &p, f)
@@ -152,7 +160,11 @@ func resolveSeat(it *itemBody, at string, typ int16, ev *rest.Event, all *placem
 // hold's per-segment requests, and to the running total *units. It adds validation errors to f.
 func resolveUnits(it *itemBody, at string, typ int16, ev *rest.Event, all *placement.PartList, units *int32,
 	f *problem.FieldErrors) {
-	area := ev.FindSection(*it.Area, true)
+	area := ev.FindSection(*cmp.Or(it.SKU, it.Area), true)
+	if area == nil && it.SKU != nil {
+		f.Add(at+"/sku", "There is no SKU %q; there are %q.", *it.SKU, ev.Categories)
+		return
+	}
 	if area == nil {
 		f.Add(at+"/area", "There is no area %q.", *it.Area)
 		return

@@ -109,6 +109,9 @@ func newLostLimit() *rest.RateLimiter {
 // has orders.
 func (s *Server) MailLostTickets(w http.ResponseWriter, r *http.Request) error {
 	ev, err := s.EventForHolder(r)
+	if err == nil {
+		err = ev.RequireTickets()
+	}
 	if err != nil {
 		return err
 	}

@@ -30,6 +30,7 @@ type DocumentDoc struct {
 
 type receiptLineDoc struct {
 	Seat string `json:"seat"`
+	SKU  string `json:"sku,omitempty"`
 	rest.SeatNamesDoc
 	Type  string `json:"type"`
 	Face  int64  `json:"face"`
@@ -91,8 +92,8 @@ func (s *Server) GetReceipt(w http.ResponseWriter, r *http.Request) error {
 		Documents: []DocumentDoc{}, Page: at + ".html", PDF: at + ".pdf"}
 	for _, l := range o.Lines {
 		seat := l.Seat
-		doc.Lines = append(doc.Lines, receiptLineDoc{ev.SeatLabel(seat), ev.SeatNames(seat), rest.NameAt(ev.Types, l.Type),
-			l.Face, l.Fee, l.Tax, cmp.Or(lineState(l, o.refunds), "live")})
+		doc.Lines = append(doc.Lines, receiptLineDoc{ev.SeatLabel(seat), ev.SKU(seat), ev.SeatNames(seat),
+			rest.NameAt(ev.Types, l.Type), l.Face, l.Fee, l.Tax, cmp.Or(lineState(l, o.refunds), "live")})
 		doc.Net, doc.Tax = doc.Net+l.Face+l.Fee, doc.Tax+l.Tax
 	}
 	for i := range o.invoices {
@@ -166,14 +167,17 @@ func (o receipt) paper(p rest.PrintOptions, titles map[string]string) *paper.Rec
 	ev := o.ev
 	amount := func(minor int64) string { return p.Lang.Money(minor, o.Currency) }
 	doc := &paper.Receipt{Order: rest.OrderNumber(o.ID), Event: ev.Name, Venue: ev.Venue, When: ev.PrintedDate(p),
-		Language: p.Lang,
-		State:    o.State.String(), Total: amount(o.Total), Paid: paidWith(o.Order, p, titles), Currency: o.Currency}
+		Language: p.Lang, Goods: ev.Settings.Goods,
+		State: o.State.String(), Total: amount(o.Total), Paid: paidWith(o.Order, p, titles), Currency: o.Currency}
 	var net, tax, credited int64
 	for _, l := range o.Lines {
 		net, tax = net+l.Face+l.Fee, tax+l.Tax
 		line := paper.ReceiptLine{Place: ev.PrintedSeat(l.Seat).Line(p.Lang),
 			Type: paper.TypeName(p.Lang, rest.NameAt(ev.Types, l.Type)),
 			Face: amount(l.Face), Fee: amount(l.Fee), Tax: amount(l.Tax), Total: amount(l.Face + l.Fee + l.Tax)}
+		if doc.Goods {
+			line.Type = ""
+		}
 		if state := lineState(l, o.refunds); state != "" {
 			line.Note = p.Text("line." + state)
 		}

@@ -27,6 +27,8 @@ type RefundDoc struct {
 	At       string   `json:"at"`
 	Items    []string `json:"items"`
 
+	Restock bool `json:"restock"` // false if its items are not sold again
+
 	Rejected      bool   `json:"rejected,omitempty"`
 	PaidDirectly  int64  `json:"paid_directly,omitempty"`
 	PaidReference string `json:"paid_reference,omitempty"`
@@ -46,7 +48,7 @@ func refundOf(ev *rest.Event, o *ledger.Order, r *ledger.Refund) RefundDoc {
 	doc := RefundDoc{ID: rest.PrefixRefund + r.ID.String(), State: r.State, Amount: r.Amount, Currency: r.Currency,
 		Reason: r.Reason, At: rest.FormatTime(r.CreatedAt), Items: []string{}, Rejected: r.Rejected,
 		PaidDirectly:  r.PaidDirectly,
-		PaidReference: r.PaidReference, ChargedBack: r.ChargedBack}
+		PaidReference: r.PaidReference, ChargedBack: r.ChargedBack, Restock: !r.WrittenOff}
 	for _, l := range o.Lines {
 		if l.Refund == r.ID {
 			doc.Items = append(doc.Items, ev.SeatLabel(l.Seat))
@@ -69,12 +71,14 @@ func lineState(l ledger.Line, refunds []ledger.Refund) string {
 type refundItem struct {
 	Seat string `json:"seat,omitempty"`
 	Area string `json:"area,omitempty"`
+	SKU  string `json:"sku,omitempty"`
 	Unit int32  `json:"unit,omitempty"`
 }
 
 type refundBody struct {
-	Items  []refundItem `json:"items,omitempty"`
-	Reason rest.Text    `json:"reason,omitempty"`
+	Items   []refundItem `json:"items,omitempty"`
+	Reason  rest.Text    `json:"reason,omitempty"`
+	Restock *bool        `json:"restock,omitempty"`
 }
 
 // seats validates the body and returns the seats of the order lines that it names.
@@ -86,16 +90,22 @@ func (b *refundBody) seats(ev *rest.Event, o *ledger.Order) ([]stock.SeatID, err
 	if b.Reason.Length() > rest.RefundReasonMax {
 		f.Add("/reason", "Must have at most %d characters.", rest.RefundReasonMax)
 	}
-	byName := map[refundItem]stock.SeatID{}
+	byName, advice := map[refundItem]stock.SeatID{}, "its seat, or by its area and unit"
+	if ev.Settings.Goods {
+		advice = "its sku and unit"
+	}
 	for _, l := range o.Lines {
 		item := ev.Item(l.Seat, l.Type, rest.PriceDoc{})
-		byName[refundItem{item.Seat, item.Area, item.Unit}] = l.Seat
+		byName[refundItem{Seat: item.Seat, Area: item.Area, Unit: item.Unit}] = l.Seat
 	}
 	var seats []stock.SeatID
 	for i, item := range b.Items {
+		if ev.Settings.Goods && item.Area == "" {
+			item.Area, item.SKU = item.SKU, ""
+		}
 		seat, ok := byName[item]
 		if !ok {
-			f.Add("/items/"+strconv.Itoa(i), "The order has no such line. Name a line by its seat, or by its area and unit.")
+			f.Add("/items/"+strconv.Itoa(i), "The order has no such line. Name a line by %s.", advice)
 		}
 		delete(byName, item) // so that a duplicate item is an error
 		seats = append(seats, seat)
@@ -121,6 +131,10 @@ func (s *Server) RefundOrder(w http.ResponseWriter, r *http.Request) error {
 	if err := rest.DecodeBody(w, r, &body, true); err != nil {
 		return err
 	}
+	writeOff := !rest.ValueOr(body.Restock, true)
+	if writeOff && key == nil {
+		return problem.New(problem.Forbidden, "Only staff and the shop's API key can refund without restocking. Omit restock.")
+	}
 	seats, err := body.seats(ev, o)
 	if err != nil {
 		return err
@@ -130,7 +144,7 @@ func (s *Server) RefundOrder(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 	return s.refund(w, r, ev, o, key, &ledger.RefundRequest{ID: refundID(req), Fingerprint: req.Fingerprint, Order: o.ID,
-		Seats: seats, Reason: body.Reason.String()}, http.StatusCreated)
+		Seats: seats, Reason: body.Reason.String(), WriteOff: writeOff}, http.StatusCreated)
 }
 
 // refund requests a refund and sends the updated order. Staff can refund at any time, and buyers until the event's

@@ -23,6 +23,9 @@ func (s *Server) GetCalendar(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 	o, ev, _, err := s.Order(r, rest.ScopeSupport)
+	if err == nil {
+		err = ev.RequireTickets()
+	}
 	if err != nil {
 		return err
 	}

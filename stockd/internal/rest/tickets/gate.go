@@ -65,6 +65,9 @@ func addToBundle(ev *rest.Event, b *gate.Bundle, t *ledger.GateTicket) {
 // GetGateBundle handles GET /v1/events/{ev}/gate-bundle.
 func (s *Server) GetGateBundle(w http.ResponseWriter, r *http.Request) error {
 	ev, _, err := s.EventForKey(r, rest.ScopeGate)
+	if err == nil {
+		err = ev.RequireTickets()
+	}
 	if err != nil {
 		return err
 	}
@@ -163,6 +166,9 @@ type revocationDoc struct {
 // ListRevocations handles GET /v1/events/{ev}/revocations.
 func (s *Server) ListRevocations(w http.ResponseWriter, r *http.Request) error {
 	ev, _, err := s.EventForKey(r, rest.ScopeGate)
+	if err == nil {
+		err = ev.RequireTickets()
+	}
 	if err != nil {
 		return err
 	}
@@ -223,6 +229,9 @@ func verdictOf(v gate.Verdict) verdictDoc {
 // CheckIn handles POST /v1/events/{ev}/checkins. It accepts either one live scan or a batch of offline scans.
 func (s *Server) CheckIn(w http.ResponseWriter, r *http.Request) error {
 	ev, key, err := s.EventForKey(r, rest.ScopeGate)
+	if err == nil {
+		err = ev.RequireTickets()
+	}
 	if err != nil {
 		return err
 	}

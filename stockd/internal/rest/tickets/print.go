@@ -86,6 +86,9 @@ func (s *Server) GetTicketsPDF(w http.ResponseWriter, r *http.Request) error {
 
 func (s *Server) printOrder(w http.ResponseWriter, r *http.Request, form string) error {
 	o, ev, key, err := s.OrderRecord(r, rest.ScopeBoxOffice, true)
+	if err == nil {
+		err = ev.RequireTickets()
+	}
 	if err != nil {
 		return err
 	}

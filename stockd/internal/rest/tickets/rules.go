@@ -73,6 +73,9 @@ func (b *rulesBody) apply(now ledger.TicketRules) (ledger.TicketRules, error) {
 // GetTicketRules handles GET /v1/events/{ev}/ticket-rules.
 func (s *Server) GetTicketRules(w http.ResponseWriter, r *http.Request) error {
 	ev, err := s.EventForHolder(r)
+	if err == nil {
+		err = ev.RequireTickets()
+	}
 	if err != nil {
 		return err
 	}
@@ -88,6 +91,9 @@ func (s *Server) GetTicketRules(w http.ResponseWriter, r *http.Request) error {
 // stored.
 func (s *Server) SetTicketRules(w http.ResponseWriter, r *http.Request) error {
 	ev, key, err := s.EventForKey(r, rest.ScopeOrganiser)
+	if err == nil {
+		err = ev.RequireTickets()
+	}
 	if err != nil {
 		return err
 	}

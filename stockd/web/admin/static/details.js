@@ -74,7 +74,8 @@ function ending({event, again}) {
     action: ({reason}) => post(pathOf(event, '/cancellation'), {reason})},
   element('p', {}, 'All tickets become void, and everybody gets their money back.'),
   reasonField({required: true, help: 'Buyers read it.'}), check('I know that this is final', 'sure', {required: true}));
-  return card(['If it cannot take place', button('Move to another date', async () => await postpone() && again()),
+  return card(['If it cannot take place',
+    !event.goods && button('Move to another date', async () => await postpone() && again()),
     button('Cancel the event', async () => await cancel() && again())]);
 }
 
@@ -101,8 +102,10 @@ export function detailsTab(page) {
         div('stack', field('Picture', 'picture', {type: 'file', accept: 'image/jpeg,image/png,image/webp',
           onchange: (e) => show(e.target.files[0])}),
         picture, event.picture && check('Remove the picture', 'no_picture')))),
-    card('Times', hint(`The event starts on ${when(event.starts_at, zone)}. All times are those at the venue.`),
-      grid(zoneField(zone), Object.entries(times).map(([name, [label, help]]) => timeField(label, name,
+    card('Times', hint(event.goods ? 'A sale of goods has no start.'
+      : `The event starts on ${when(event.starts_at, zone)}. All times are those at the venue.`),
+      grid(zoneField(zone), Object.entries(times)
+        .filter(([name]) => !event.goods || !['doors_at', 'ends_at'].includes(name)).map(([name, [label, help]]) => timeField(label, name,
         {at: event[name], zone, help, required: event[name] && ['ends_at', 'sales_until'].includes(name)})))),
     card('Limits', grid(Object.entries(limits).map(([name, label]) => field(label, `limits/${name}`, {
       type: 'number', min: 0, value: event.limits[name] || '', disabled: name === 'tid' && !event.room,

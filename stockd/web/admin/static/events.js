@@ -24,22 +24,24 @@ function stateOf(e) {
   if (e.state === 'closed') return badge(e.box_office_state === 'on_sale' ? 'counter_only' : e.box_office_state);
   return badge(e.state === 'on_sale' && e.opens_in_s > 0 ? 'announced' : e.state);
 }
-const about = (e) => [when(e.starts_at, zoneOf(e)), e.venue].filter(Boolean).join(' · ');
+const about = (e) => [e.goods ? 'Sale of goods' : when(e.starts_at, zoneOf(e)), e.venue].filter(Boolean).join(' · ');
 
 function tile(e) {
-  const date = (part) => new Date(e.starts_at).toLocaleDateString([], {...part, timeZone: zoneOf(e)});
+  const date = (part) => (e.goods ? '' : new Date(e.starts_at).toLocaleDateString([], {...part, timeZone: zoneOf(e)}));
   const costs = e.prices.map(cost);
   const range = costs.length ? [...new Set([Math.min(...costs), Math.max(...costs)])] : [];
   return element('li', {className: 'tile'},
     element('div', {className: 'date', ariaHidden: 'true'},
       date({month: 'short'}), element('b', {}, date({day: 'numeric'}))),
     div('about', element('h2', {}, link(e.name, `/admin/events?event=${e.slug}`)), hint(about(e)),
-      hint(count(e.capacity, 'place'), ' · ', range.map((n) => money(n, e.currency)).join(' to '))), stateOf(e));
+      hint(count(e.capacity, e.goods ? 'unit' : 'place'), ' · ',
+        range.map((n) => money(n, e.currency)).join(' to '))), stateOf(e));
 }
 
 async function listPage({put}) {
   const events = await allEvents();
-  const past = (e) => e.cancelled_at || Date.parse(e.ends_at ?? e.starts_at) < Date.now() - 86_400_000;
+  const past = (e) => e.cancelled_at
+    || (e.goods ? e.state === 'closed' : Date.parse(e.ends_at ?? e.starts_at) < Date.now() - 86_400_000);
   const list = element('ul', {className: 'tiles'});
   const draw = (text) => fill(list, [...events.filter((e) => !past(e)), ...events.filter(past).reverse()]
     .filter((e) => `${e.name} ${e.venue}`.toLowerCase().includes(text.toLowerCase())).map(tile));

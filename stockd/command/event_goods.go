@@ -1,0 +1,116 @@
+package command
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"strconv"
+	"strings"
+	"text/tabwriter"
+
+	"ticketrush/client/shop"
+	"ticketrush/ledger/money"
+	"ticketrush/stockd/command/failure"
+	"ticketrush/stockd/internal/stocklist"
+)
+
+// settingFlags holds the flags that event create and event change share.
+type settingFlags struct {
+	Holds            *string `enum:"public,key" placeholder:"WHO" help:"Who may hold: public, or key for API keys only."`
+	ExternalInvoices *bool   `negatable:"" help:"Issue invoices for externally paid orders."`
+	ExternalMail     *bool   `negatable:"" help:"Mail the tickets of externally paid orders."`
+}
+
+// fields returns the request fields of the flags that were given.
+func (f *settingFlags) fields() map[string]any {
+	fields := map[string]any{}
+	if f.Holds != nil {
+		fields["holds"] = *f.Holds
+	}
+	for name, on := range map[string]*bool{"external_invoices": f.ExternalInvoices, "external_mail": f.ExternalMail} {
+		if on != nil {
+			fields[name] = *on
+		}
+	}
+	return fields
+}
+
+// fromStockList creates a sale of goods from a table of SKUs and the command's flags.
+func (e *eventCreate) fromStockList(ctx context.Context, con console, file []byte) error {
+	f := &e.Sheet
+	if f.Name == "" || f.Currency == "" {
+		return failure.ByMisuse(errors.New("a sale of goods needs --name and --currency"))
+	}
+	if e.Chart+f.StartsAt+f.EndsAt+f.Stage != "" || len(f.Price) > 0 {
+		return failure.ByMisuse(errors.New("--goods cannot be combined with --chart, --starts-at, --ends-at, --stage " +
+			"or --price: a sale of goods has no date, and its prices are in the table"))
+	}
+	body, err := f.commonFields()
+	if err != nil {
+		return failure.ByMisuse(err)
+	}
+	items, warnings, err := stocklist.Read(file, f.Currency)
+	if err != nil {
+		return failure.ByFile(fmt.Errorf("%s: %w", e.File, err))
+	}
+	con.printNotes(warnings, false)
+	maps.Copy(body, e.fields())
+	body["open"], body["stock"] = e.Open, items
+	api, err := e.client()
+	if err != nil {
+		return err
+	}
+	send := api.CreateEvent
+	if e.DryRun {
+		send = api.CheckEvent
+	}
+	ev, err := send(ctx, body)
+	if err != nil {
+		return replacePointersWithLines(err, e.File, items)
+	}
+	return e.print(con, &ev)
+}
+
+// replacePointersWithLines rewrites the field errors in an API problem to name the lines of a stock list, or flags.
+func replacePointersWithLines(err error, file string, items []stocklist.Item) error {
+	p, ok := errors.AsType[*shop.Problem](err)
+	if !ok {
+		return err
+	}
+	for i := range p.Errors {
+		at := &p.Errors[i].Pointer
+		parts := append(strings.Split(*at, "/"), "", "", "")
+		if parts[1] != "stock" {
+			*at = flagForField(parts[1])
+		} else if n, err := strconv.Atoi(parts[2]); err == nil && n >= 0 && n < len(items) {
+			*at = fmt.Sprintf("%s, line %d, %s", file, items[n].Line, strings.Replace(parts[3], "face", "price", 1))
+		} else {
+			*at = file
+		}
+	}
+	return p
+}
+
+// printStock prints the SKUs of a sale of goods with their quantities and prices.
+func printStock(ev *shop.Event, to io.Writer) error {
+	out := tabwriter.NewWriter(to, 0, 0, 2, ' ', 0)
+	fmt.Fprintln(out, "sku\tname\tquantity\tprice\tfee\ttax\ta unit costs")
+	for _, s := range ev.Stock {
+		fmt.Fprintf(out, "%s\t%q\t%d", s.SKU, s.Name, s.Quantity)
+		for _, amount := range []int64{s.Face, s.Fee, s.Tax, s.Face + s.Fee + s.Tax} {
+			fmt.Fprintf(out, "\t%s", money.Format(amount, ev.Currency))
+		}
+		fmt.Fprintf(out, " %s\n", ev.Currency)
+	}
+	return out.Flush()
+}
+
+// stockNoun returns the word for what an event sells.
+func stockNoun(ev *shop.Event, forTickets string) string {
+	if ev.Goods {
+		return "units"
+	}
+	return forTickets
+}
