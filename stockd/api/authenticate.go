@@ -93,6 +93,9 @@ func withPass(s *server, r *http.Request) (rateLimitKey, error) {
 		return withKey(s, r)
 	}
 	ev, err := s.Event(r)
+	if err == nil {
+		err = ev.RequirePublicHolds()
+	}
 	if err != nil || ev.Room == "" {
 		return anonymous, err
 	}

@@ -3579,6 +3579,7 @@ components:
             required: [seat, type, face, fee, tax, state]
             properties:
               seat: {type: string}
+              sku: {type: string}
               section_name: {$ref: '#/components/schemas/SectionName'}
               row: {$ref: '#/components/schemas/RowName'}
               number: {$ref: '#/components/schemas/PlaceNumber'}

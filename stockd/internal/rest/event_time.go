@@ -42,7 +42,7 @@ func (ev *Event) TicketsExpireAt() time.Time {
 	return ev.EndsAt
 }
 
-// CapRefunds limits a refund deadline to the event's end, or to its start if it has no end. A sale of goods has no limit.
+// CapRefunds limits a refund deadline to the event's end, or to its start if it has no end. Goods have no limit.
 func (ev *Event) CapRefunds(until time.Time) time.Time {
 	end := ev.EndsAt
 	if end.IsZero() {

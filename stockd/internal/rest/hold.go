@@ -48,6 +48,15 @@ func (s *Shared) AuthorizeHoldWith(r *http.Request, key *Key) (uuid.UUID, *Key, 
 	return id, nil, nil
 }
 
+// RequirePublicHolds returns a problem if only API keys may create holds for the event.
+func (ev *Event) RequirePublicHolds() error {
+	if !ev.Settings.KeyHolds {
+		return nil
+	}
+	return problem.New(problem.Forbidden, "Only the seller's own shop can create holds for this event. Buy there, or "+
+		"send an API key with the role sell.")
+}
+
 // HoldGone returns the problem for a hold that does not exist. For a request without an API key the problem is
 // HoldExpired, because the caller's token proves that the hold once existed.
 func HoldGone(key *Key) *problem.Problem {

@@ -54,3 +54,14 @@ func TestNotFoundPageLinksToTickets(t *testing.T) {
 		t.Errorf("%d: %s", res.StatusCode, page)
 	}
 }
+
+func TestStorefrontRejectsGoods(t *testing.T) {
+	t.Parallel()
+	h := Handler(Config{Event: "drop", API: stubAPI(t, map[string]string{"/v1/events/drop": `{"goods":true}`}, nil)})
+	for _, path := range pagePaths {
+		res := get(t, h, path)
+		if page := text(t, res.Body); res.StatusCode != http.StatusNotFound || !strings.Contains(page, "sale of goods") {
+			t.Errorf("%s: %d %.200s", path, res.StatusCode, page)
+		}
+	}
+}

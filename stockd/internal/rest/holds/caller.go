@@ -41,9 +41,8 @@ func (s *Server) identifyCaller(r *http.Request, ev *rest.Event) (caller, error)
 	} else if ok {
 		return s.keyCaller(r, ev, &key)
 	}
-	if ev.Settings.KeyHolds {
-		return caller{}, problem.New(problem.Forbidden, "Only the seller's own shop can create holds for this event. Buy "+
-			"there, or send an API key with the role sell.")
+	if err := ev.RequirePublicHolds(); err != nil {
+		return caller{}, err
 	}
 	if ev.Room == "" {
 		if id, err := uuid.Parse(r.Header.Get("Idempotency-Key")); r.Header.Get("Idempotency-Key") != "" &&

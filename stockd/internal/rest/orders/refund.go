@@ -133,7 +133,8 @@ func (s *Server) RefundOrder(w http.ResponseWriter, r *http.Request) error {
 	}
 	writeOff := !rest.ValueOr(body.Restock, true)
 	if writeOff && key == nil {
-		return problem.New(problem.Forbidden, "Only staff and the shop's API key can refund without restocking. Omit restock.")
+		return problem.New(problem.Forbidden,
+			"Only staff and the shop's API key can refund without restocking. Omit restock.")
 	}
 	seats, err := body.seats(ev, o)
 	if err != nil {
