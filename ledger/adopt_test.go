@@ -322,3 +322,15 @@ func wantWarning(t *testing.T, result ledger.Adopted, want string) {
 		t.Errorf("warnings %q, want %q", result.Warnings, want)
 	}
 }
+
+func TestAdoptedGoodsGetNoTickets(t *testing.T) {
+	t.Parallel()
+	b := newBench(t, database(t).DSN)
+	b.exec(`UPDATE ledger.events SET goods = true, starts_at = NULL WHERE id = $1`, b.event)
+	orderID := uuid.New()
+	b.lose(uuid.New(), orderID, unitID(1))
+	b.recoverLoss()
+	b.adopted(b.adopter().Payment(t.Context(), b.lostSale(orderID, unitID(1))))
+	b.wantCount(1, `ledger.orders WHERE id = $1 AND state = ledger.order_state('issued')`, orderID)
+	b.wantCount(0, `ledger.tickets WHERE order_id = $1`, orderID)
+}

@@ -337,6 +337,7 @@ v_settlement_breaks    ----     R---     R---     R---     R---
 v_stock                ----     R---     R---     R---     R---
 v_trial_balance        ----     R---     R---     R---     R---
 waitlist               RIUD     R---     R---     R---     R---
+write_offs             R---     RI--     R---     R---     R---
 `
 
 // TestRightsOnTables compares rights with the actual privileges. Every new table must be listed there.

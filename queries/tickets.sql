@@ -24,9 +24,10 @@ SELECT t.id, t.event, t.seat, t.type, t.issued_at, coalesce(t.void_reason, '')::
  WHERE t.void_reason IS DISTINCT FROM 'reissued' ORDER BY t.issued_at DESC, t.id;
 
 -- Here and in OrdersPaid, the tickets of an event without an end time are valid until 24 hours after its start.
+-- Goods have no tickets, so their time is not used.
 -- name: EventForTickets :one
-SELECT uid, coalesce(ends_at, starts_at + interval '24 hours')::timestamptz AS valid_until FROM ledger.events
-    WHERE id = sqlc.arg(id);
+SELECT uid, coalesce(ends_at, starts_at + interval '24 hours', created_at)::timestamptz AS valid_until
+  FROM ledger.events WHERE id = sqlc.arg(id);
 
 -- name: TicketRulesGet :one
 SELECT coalesce(r.names, 'none')::text AS names, coalesce(r.name_changes, 3)::int AS name_changes,

@@ -138,8 +138,8 @@ func (q *Queries) CheckinsOfSeats(ctx context.Context, seats []int64, event stoc
 }
 
 const EventForTickets = `-- name: EventForTickets :one
-SELECT uid, coalesce(ends_at, starts_at + interval '24 hours')::timestamptz AS valid_until FROM ledger.events
-    WHERE id = $1
+SELECT uid, coalesce(ends_at, starts_at + interval '24 hours', created_at)::timestamptz AS valid_until
+  FROM ledger.events WHERE id = $1
 `
 
 type EventForTicketsRow struct {
@@ -148,6 +148,7 @@ type EventForTicketsRow struct {
 }
 
 // Here and in OrdersPaid, the tickets of an event without an end time are valid until 24 hours after its start.
+// Goods have no tickets, so their time is not used.
 func (q *Queries) EventForTickets(ctx context.Context, id stock.EventID) (EventForTicketsRow, error) {
 	row := q.db.QueryRowContext(ctx, EventForTickets, id)
 	var i EventForTicketsRow

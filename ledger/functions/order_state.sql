@@ -98,7 +98,7 @@ BEGIN
                    WHERE z.event = x.event AND z.seat = t.seat AND z.ended_seq IS NULL
                    AND z.order_id = u.id OFFSET 0) s,
                LATERAL (SELECT z.type FROM ledger.order_lines z WHERE z.order_id = u.id AND z.seat = t.seat OFFSET 0) l
-         WHERE v_out[t.o] = 0;
+         WHERE v_out[t.o] = 0 AND NOT (SELECT e.goods FROM ledger.events e WHERE e.id = x.event);
     GET DIAGNOSTICS v_count = ROW_COUNT;
     SELECT count(*) INTO v_want FROM ledger.order_lines l WHERE l.order_id = ANY (v_orders);
     IF v_count < v_want THEN -- goods get no tickets

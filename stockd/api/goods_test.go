@@ -244,9 +244,10 @@ func writtenOffUnitsStaySold(t *testing.T, c *ownShopTest) {
 			want(t, 403, "forbidden").shows(t, "without restocking")
 		c.do(0, "POST", path+"/refunds", `{"items":[{"sku":"EU43/W","unit":1}]}`, c.shop).want(t, 422, "invalid")
 	})
-	c.do(0, "POST", path+"/refunds", refund(0, broken), c.shop, key("broken")).want(t, 201, "").shows(t, `"restock":false`)
-	c.do(1, "POST", path+"/refunds", refund(0, broken), c.shop, key("broken")).want(t, 200, "")
-	c.do(1, "POST", path+"/refunds", refund(0, ""), c.shop, key("broken")).want(t, 422, "key-reused")
+	c.do(0, "POST", path+"/refunds", refund(0, broken), c.shop, key("broken-pair")).want(t, 201, "").
+		shows(t, `"restock":false`)
+	c.do(1, "POST", path+"/refunds", refund(0, broken), c.shop, key("broken-pair")).want(t, 200, "")
+	c.do(1, "POST", path+"/refunds", refund(0, ""), c.shop, key("broken-pair")).want(t, 422, "key-reused")
 	c.do(0, "POST", path+"/refunds", refund(1, ""), c.shop).want(t, 201, "").shows(t, `"restock":true`)
 	c.awaitFree(2)
 	c.wantRevenue(16660)
@@ -406,6 +407,7 @@ func badGoodsAreRejected(t *testing.T, c *ownShopTest) {
 		{"/stock/0/quantity", `[{"sku":"A","quantity":1000001,"face":100}]`},
 		{"/stock/0/tax", `[{"sku":"A","quantity":1,"face":100,"tax":-1}]`},
 		{"/stock/0/name", `[{"sku":"A","quantity":1,"face":100,"name":"` + strings.Repeat("x", 65) + `"}]`},
+		{"/stock/0/name", `[{"sku":"A","quantity":1,"face":100,"name":"a\tb"}]`},
 		{"/starts_at", sneakers, `,"starts_at":"2037-01-01T00:00:00Z"`}, {"/types", sneakers, `,"types":["adult"]`},
 		{"/holds", sneakers, `,"holds":"nobody"`}, {"/external_mail", sneakers, `,"external_mail":true`},
 	} {

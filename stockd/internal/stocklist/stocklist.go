@@ -3,6 +3,7 @@ package stocklist
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"strings"
 
@@ -51,7 +52,7 @@ func Read(file []byte, currency string) (items []Item, warnings []string, err er
 			r.Fail("", "a sale has at most %d SKUs; put the others into further sales", chart.CategoriesMax)
 			return
 		}
-		item := Item{Line: r.Line(), SKU: r.Label("sku"), Name: r.Text("name")}
+		item := Item{Line: r.Line(), SKU: r.Label("sku"), Name: strings.Join(strings.Fields(r.Text("name")), " ")}
 		item.Quantity, _ = r.Int("quantity")
 		item.Face = readAmount(r, "price", currency, decimals)
 		item.Fee, item.Tax = readAmount(r, "fee", currency, decimals), readAmount(r, "tax", currency, decimals)
@@ -59,6 +60,9 @@ func Read(file []byte, currency string) (items []Item, warnings []string, err er
 	})
 	if err != nil {
 		return nil, nil, err
+	}
+	if len(items) == 0 {
+		return nil, nil, errors.New("the table has no SKUs below its header")
 	}
 	for _, note := range notes {
 		warnings = append(warnings, note.String())

@@ -20,6 +20,13 @@ func TestReadAcceptsSpreadsheetNotation(t *testing.T) {
 	}
 }
 
+func TestReadRejectsEmptyList(t *testing.T) {
+	t.Parallel()
+	if _, _, err := Read([]byte("sku,quantity,price\n"), "EUR"); err == nil || !strings.Contains(err.Error(), "no SKUs") {
+		t.Error(err)
+	}
+}
+
 func TestReadNamesTheLine(t *testing.T) {
 	t.Parallel()
 	var many strings.Builder

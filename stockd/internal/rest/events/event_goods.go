@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"unicode"
 
 	"ticketrush/stockd/chart"
 	"ticketrush/stockd/internal/rest"
@@ -82,7 +83,10 @@ func (b *EventBody) checkGoods(f *problem.FieldErrors) {
 		} else if slices.ContainsFunc(b.Stock[:i], func(o stockBody) bool { return strings.EqualFold(o.SKU, item.SKU) }) {
 			f.Add(at+"/sku", "The SKU %q is listed twice.", item.SKU)
 		}
-		item.Name.CheckLength(at+"/name", 0, chart.NameMax, f)
+		if name := item.Name.CheckLength(at+"/name", 0, chart.NameMax, f); name != strings.TrimSpace(name) ||
+			strings.ContainsFunc(name, unicode.IsControl) {
+			f.Add(at+"/name", "Remove control characters, and spaces at the beginning or end.")
+		}
 		if item.Quantity < 1 || item.Quantity > chart.CapacityMax {
 			f.Add(at+"/quantity", "Must be 1 to %d.", chart.CapacityMax)
 		}
