@@ -41,6 +41,9 @@ func (s *Server) identifyCaller(r *http.Request, ev *rest.Event) (caller, error)
 	} else if ok {
 		return s.keyCaller(r, ev, &key)
 	}
+	if err := ev.RequirePublicHolds(); err != nil {
+		return caller{}, err
+	}
 	if ev.Room == "" {
 		if id, err := uuid.Parse(r.Header.Get("Idempotency-Key")); r.Header.Get("Idempotency-Key") != "" &&
 			(err != nil || id == rest.NilID) {
@@ -217,6 +220,8 @@ func (c *caller) maySell(ev *rest.Event, now time.Time) error {
 	}
 	p := problem.From(err)
 	switch {
+	case ev.Settings.Goods && ev.NodeEvent().SalesOver(now):
+		p.Detail += fmt.Sprintf(" To extend it: `stockd event change %s --sales-until TIME`.", ev.Slug)
 	case staff.NodeEvent().SalesOver(now):
 		p.Detail += fmt.Sprintf(" The event is over. If it lasts longer: `stockd event change %s --ends-at TIME`.",
 			ev.Slug)
