@@ -138,7 +138,7 @@ var allowed = map[string][]string{
 		"stockd/internal/rest/problem", "stockd/node", "stockd/order", "stockd/returns", "stockd/stock"},
 	"stockd/internal/rest/orders": {"ledger", "ledger/money", "stockd/contact", "stockd/internal/rest",
 		"stockd/internal/rest/problem", "stockd/locale", "stockd/mail", "stockd/order", "stockd/stock",
-		"stockd/ticket/paper", "stockd/order/steps"},
+		"stockd/ticket/paper", "stockd/order/steps", "ledger/db"},
 	"stockd/internal/rest/problem": {"ledger", "ledger/money", "stockd/chart", "stockd/node", "stockd/order",
 		"stockd/order/steps"},
 	"stockd/internal/rest/tickets": {"ledger", "stockd/contact", "stockd/internal/rest",

@@ -23,19 +23,37 @@ SELECT coalesce(ledger.mass_refund_step(sqlc.arg(mass)::uuid, sqlc.arg(after)::u
 
 -- Returns the progress of an event's mass refund. open counts orders that are paid, can still be paid or are being
 -- refunded. failed counts refunds that the provider could not send, including rejected ones, which are not retried.
+-- Box office refunds move no money, so they do not count as sent. external counts all refunds of the event that a shop
+-- has yet to send, and open_external the open orders that wait for nothing else.
 -- name: MassRefundGet :one
-SELECT m.id, m.reason, m.actor, m.begun_at, m.finished_at, e.currency,
-       (SELECT count(*) FROM ledger.orders o WHERE o.event = m.event AND o.state NOT IN (ledger.order_state('expired'),
-           ledger.order_state('cancelled'), ledger.order_state('refunded')))::bigint AS open,
-       count(r.id)::bigint AS refunds, coalesce(sum(r.amount), 0)::bigint AS amount,
-       count(r.id) FILTER (WHERE r.state = 'sent')::bigint AS sent,
-           coalesce(sum(r.amount) FILTER (WHERE r.state = 'sent'), 0)::bigint AS amount_sent,
-       count(r.id) FILTER (WHERE r.state = 'failed')::bigint AS failed,
-       count(r.id) FILTER (WHERE r.state = 'failed' AND EXISTS (SELECT 1 FROM ledger.outbox x
-           WHERE x.dedup = 'refund:' || r.id::text AND x.dead_at = r.rejected_at))::bigint AS rejected
-  FROM ledger.mass_refunds m JOIN ledger.events e ON e.id = m.event LEFT JOIN ledger.orders o ON o.event = m.event LEFT
-      JOIN ledger.refunds r ON r.order_id = o.id AND r.mass = m.id
- WHERE m.event = sqlc.arg(event) GROUP BY m.id, e.id;
+SELECT m.id, m.reason, m.actor, m.begun_at, m.finished_at, e.currency, o.open, o.open_external, r.refunds, r.amount,
+       r.sent, r.amount_sent, r.failed, r.rejected, r.box_office, r.amount_box_office, r.external, r.amount_external
+  FROM ledger.mass_refunds m JOIN ledger.events e ON e.id = m.event,
+       LATERAL (SELECT count(*)::bigint AS open, count(*) FILTER (WHERE x.state = ledger.order_state('refunding')
+                    AND NOT EXISTS (SELECT 1 FROM ledger.order_lines l WHERE l.order_id = x.id AND l.refund IS NULL)
+                    AND (SELECT bool_and(y.external) FROM ledger.refunds f JOIN ledger.payments y ON y.id = f.payment
+                          WHERE f.order_id = x.id AND f.state <> 'sent'))::bigint AS open_external
+                  FROM ledger.orders x WHERE x.event = m.event AND x.state NOT IN (ledger.order_state('expired'),
+                       ledger.order_state('cancelled'), ledger.order_state('refunded'))) o,
+       LATERAL (SELECT count(*) FILTER (WHERE f.mass = m.id)::bigint AS refunds,
+                    coalesce(sum(f.amount) FILTER (WHERE f.mass = m.id), 0)::bigint AS amount,
+                    count(*) FILTER (WHERE y.status = 'sent')::bigint AS sent,
+                    coalesce(sum(f.amount) FILTER (WHERE y.status = 'sent'), 0)::bigint AS amount_sent,
+                    count(*) FILTER (WHERE y.status = 'failed')::bigint AS failed,
+                    count(*) FILTER (WHERE y.status = 'failed' AND EXISTS (SELECT 1 FROM ledger.outbox j
+                        WHERE j.dedup = 'refund:' || f.id::text AND j.dead_at = f.rejected_at))::bigint AS rejected,
+                    count(*) FILTER (WHERE y.status = 'desk')::bigint AS box_office,
+                    coalesce(sum(f.amount) FILTER (WHERE y.status = 'desk'), 0)::bigint AS amount_box_office,
+                    count(*) FILTER (WHERE y.status = 'external')::bigint AS external,
+                    coalesce(sum(ledger.refund_due(f.id)) FILTER (WHERE y.status = 'external'), 0)::bigint
+                        AS amount_external
+                  FROM ledger.orders x JOIN ledger.refunds f ON f.order_id = x.id,
+                       LATERAL (SELECT CASE WHEN p.external AND f.state <> 'sent' THEN 'external'
+                                            WHEN f.mass IS DISTINCT FROM m.id THEN 'earlier'
+                                            WHEN p.provider = 'desk' THEN 'desk' ELSE f.state END AS status
+                                  FROM ledger.payments p WHERE p.id = f.payment OFFSET 0) y
+                 WHERE x.event = m.event) r
+ WHERE m.event = sqlc.arg(event);
 
 -- name: OrganiserList :many
 SELECT organiser::text AS organiser, currency, recognised, refunded, paid_out, owed FROM ledger.v_organisers

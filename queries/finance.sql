@@ -33,13 +33,11 @@ SELECT f.id, f.provider, f.name, f.lines, coalesce(l.n, 0)::bigint AS counts, f.
   FROM ledger.settlement_files f LEFT JOIN ledger.settlement_withdrawals w ON w.file = f.id
   LEFT JOIN (SELECT s.file, count(*) AS n FROM ledger.settlement_lines s GROUP BY 1) l ON l.file = f.id ORDER BY f.id;
 
--- Reports whether a provider other than the sandbox has payments or settlements. Free orders do not count. Each EXISTS
--- reads one index entry.
--- name: OtherProviders :one
-SELECT (EXISTS (SELECT 1 FROM ledger.payments WHERE provider < 'free')
-    OR EXISTS (SELECT 1 FROM ledger.payments WHERE provider > 'free' AND provider < 'sandbox')
-     OR EXISTS (SELECT 1 FROM ledger.payments WHERE provider > 'sandbox')
-         OR EXISTS (SELECT 1 FROM ledger.settlement_files WHERE provider <> 'sandbox'))::boolean;
+-- Returns the providers that have payments or settlement files. The box office and free orders have no settlements.
+-- name: SettlementProviders :many
+SELECT p.name::text FROM (SELECT unnest(ledger.payment_providers()) AS name
+                           UNION SELECT f.provider FROM ledger.settlement_files f) p
+ WHERE p.name NOT IN ('desk', 'free') ORDER BY 1;
 
 -- Reports for each provider reference, in order, whether the ledger has the payment.
 -- name: PaymentsKnown :many
@@ -54,9 +52,11 @@ SELECT category, currency, count(*)::bigint AS n, sum(gross)::bigint AS gross, s
     sum(net)::bigint AS net
   FROM ledger.settlement_lines WHERE file = sqlc.arg(file) GROUP BY 1, 2 ORDER BY 1, 2;
 
--- Returns the number of payments and their unsettled amount, by verdict.
+-- Returns the number of payments and their unsettled amount, by verdict. Only the number is limited to the event.
 -- name: SettlementSums :many
-SELECT provider::text AS provider, currency::text AS currency, verdict::text AS verdict, count(*)::bigint AS n,
+SELECT provider::text AS provider, currency::text AS currency, verdict::text AS verdict,
+    count(*) FILTER (WHERE sqlc.arg(event)::int = 0
+        OR order_id IN (SELECT o.id FROM ledger.orders o WHERE o.event = sqlc.arg(event)::int))::bigint AS n,
     sum(ledger_net - settled_net)::bigint AS open
   FROM ledger.v_settlement_breaks GROUP BY 1, 2, 3 ORDER BY 1, 2, 3;
 
@@ -263,11 +263,13 @@ SELECT m.part::text, m.seq::text, m.row_no::text, e.slug, m.seat::text,
    AND sqlc.arg(organiser)::text IN ('', e.organiser)
  ORDER BY m.part, m.seq, m.row_no;
 
+-- The payment is the one that pays the order, or else the latest.
 -- name: ExportOrders :many
 SELECT o.id::text, e.slug, n.name, o.attempt::text, o.buyer_ref, o.currency, o.total::text, coalesce(l.seats, 0)::text,
     coalesce(p.captured, 0)::text, coalesce(p.refunded, 0)::text,
        o.created_at::text, o.updated_at::text, coalesce(d.disputed, 0)::text,
-       (coalesce(d.charged_back, 0) + coalesce(f.charged_back, 0))::text
+       (coalesce(d.charged_back, 0) + coalesce(f.charged_back, 0))::text, o.reference, o.metadata::text, w.provider,
+       nullif(coalesce(k.reference, CASE WHEN w.provider <> 'free' THEN w.provider_ref END), '')::text
   FROM ledger.orders o JOIN ledger.events e ON e.id = o.event JOIN ledger.order_states n ON n.state = o.state
   LEFT JOIN (SELECT x.order_id, sum(x.amount) FILTER (WHERE x.state <> 'won') AS disputed,
                     sum((SELECT sum(t.amount) FROM ledger.transfers t WHERE t.source = 'dispute:' || x.id))
@@ -278,6 +280,9 @@ SELECT o.id::text, e.slug, n.name, o.attempt::text, o.buyer_ref, o.currency, o.t
   LEFT JOIN (SELECT x.order_id, count(*) AS seats FROM ledger.order_lines x GROUP BY 1) l ON l.order_id = o.id
   LEFT JOIN (SELECT y.order_id, sum(y.captured) AS captured, sum(y.refunded) AS refunded FROM ledger.payments y
       GROUP BY 1) p ON p.order_id = o.id
+  LEFT JOIN (SELECT DISTINCT ON (y.order_id) y.order_id, y.id, y.provider, y.provider_ref FROM ledger.payments y
+              ORDER BY y.order_id, y.placed DESC, y.attempt DESC, y.created_at DESC) w ON w.order_id = o.id
+  LEFT JOIN ledger.desk_payments k ON k.payment = w.id
  WHERE o.created_at >= (SELECT ledger.business_day_end(sqlc.arg(first_day)::date - 1))
      AND o.created_at < (SELECT ledger.business_day_end(sqlc.arg(last_day)::date))
      AND (sqlc.arg(event)::int = 0 OR o.event = sqlc.arg(event)::int)
@@ -365,7 +370,14 @@ SELECT 'ref_' || u.id AS refund, replace(u.status, '_', ' ') AS status, e.slug A
        ledger.refund_due(u.id)::text AS due_minor, u.error::text AS error, u.at::text AS at,
        'order ' || u.order_id AS detail
   FROM ledger.v_refunds_unpaid u JOIN ledger.orders o ON o.id = u.order_id JOIN ledger.events e ON e.id = o.event
- ORDER BY u.at, u.id LIMIT sqlc.arg(count);
+ WHERE u.status <> 'external' ORDER BY u.at, u.id LIMIT sqlc.arg(count);
+
+-- name: FinanceRefundsExternal :many
+SELECT 'ref_' || u.id AS refund, e.slug AS event, y.provider, y.provider_ref AS payment, u.currency,
+       ledger.refund_due(u.id)::text AS due_minor, u.at::text AS at, 'order ' || u.order_id AS detail
+  FROM ledger.v_refunds_unpaid u JOIN ledger.orders o ON o.id = u.order_id JOIN ledger.events e ON e.id = o.event
+  JOIN ledger.payments y ON y.id = u.payment
+ WHERE u.status = 'external' ORDER BY u.at, u.id LIMIT sqlc.arg(count);
 
 -- name: FinanceSeatBreaks :many
 SELECT b.problem, e.slug AS event, coalesce(s.label, b.seat::text) AS seat, b.order_id::text AS "order",
@@ -429,12 +441,12 @@ SELECT p.order_id FROM ledger.payments p LEFT
  WHERE p.provider = sqlc.arg(provider) AND (p.provider_ref = sqlc.arg(ref) OR n.name = sqlc.arg(ref)) LIMIT 1;
 
 -- Searches for an identifier from a page, a printout or a provider's report. hex is an ID without dashes, or its
--- suffix; text is in lower case. IDs are scanned on purpose: a suffix index would cost sales more than it saves
--- finance.
+-- suffix; text is in lower case; verbatim is the input with its label and punctuation, which a shop's reference may
+-- contain. IDs are scanned on purpose: a suffix index would cost sales more than it saves finance.
 -- name: FinanceFind :many
 SELECT h.found, coalesce(o.id::text, '') AS "order", coalesce(e.slug, '') AS event, coalesce(n.name, '') AS state,
     coalesce(o.currency, '') AS currency, coalesce(o.total::text, '') AS total_minor,
-       coalesce(o.created_at::text, '') AS ordered_at,
+       coalesce(o.created_at::text, '') AS ordered_at, coalesce(o.reference, '') AS reference,
            coalesce('order ' || o.id, 'payment ' || h.provider || ' ' || h.ref) AS detail
   FROM (SELECT 'order' AS found, x.id AS order_id, '' AS provider, '' AS ref FROM ledger.orders x
       WHERE sqlc.arg(hex)::text <> ''
@@ -448,6 +460,15 @@ SELECT h.found, coalesce(o.id::text, '') AS "order", coalesce(e.slug, '') AS eve
         UNION SELECT 'payment', x.order_id, '', '' FROM ledger.payments x
          WHERE lower(x.provider_ref) = sqlc.arg(text)::text OR sqlc.arg(hex)::text <> ''
              AND right(replace(x.id::text, '-', ''), length(sqlc.arg(hex)::text)) = sqlc.arg(hex)::text
+        UNION SELECT 'payment', x.order_id, '', '' FROM ledger.payments x
+         WHERE x.external AND lower(x.provider_ref) = lower(sqlc.arg(verbatim)::text)
+        UNION SELECT 'payment', y.order_id, '', '' FROM ledger.desk_payments x
+            JOIN ledger.payments y ON y.id = x.payment
+         WHERE x.reference <> '' AND lower(x.reference) IN (sqlc.arg(text)::text, lower(sqlc.arg(verbatim)::text))
+        UNION SELECT 'reference', x.id, '', '' FROM ledger.orders x
+         WHERE lower(x.reference) IN (sqlc.arg(text)::text, lower(sqlc.arg(verbatim)::text))
+        UNION SELECT 'metadata', x.id, '', '' FROM ledger.orders x WHERE x.metadata IS NOT NULL
+           AND jsonb_path_query_array(x.metadata, '$.*') @> jsonb_build_array(sqlc.arg(verbatim)::text)
         UNION SELECT 'payment', y.order_id, '', '' FROM ledger.payment_names x
             JOIN ledger.payments y ON y.id = x.payment WHERE lower(x.name) = sqlc.arg(text)::text
         UNION SELECT replace(x.kind, '_', ' ') || ' ' || upper(x.series) || '-'
@@ -468,7 +489,7 @@ SELECT h.found, coalesce(o.id::text, '') AS "order", coalesce(e.slug, '') AS eve
         UNION SELECT 'refund or dispute', y.order_id, '', ''
             FROM ledger.payment_events x JOIN ledger.payments y ON y.provider = x.provider
             AND y.provider_ref = x.provider_ref
-         WHERE lower(split_part(x.event_id, ':', 1)) = sqlc.arg(text)::text
+         WHERE NOT y.external AND lower(split_part(x.event_id, ':', 1)) = sqlc.arg(text)::text
         UNION SELECT 'payment that is not ours', NULL, x.provider, x.provider_ref FROM ledger.payment_events x
          WHERE lower(x.provider_ref) = sqlc.arg(text)::text
              AND NOT EXISTS (SELECT 1 FROM ledger.payments y
@@ -486,7 +507,8 @@ SELECT coalesce(e.organiser, '')::text AS organiser FROM ledger.orders o JOIN le
 
 -- name: DetailOrder :many
 SELECT o.id::text AS "order", e.slug AS event, n.name AS state, o.currency, o.total::text AS total_minor,
-    o.buyer_ref AS buyer, o.created_at::text AS created_at, o.updated_at::text AS updated_at
+    o.buyer_ref AS buyer, o.created_at::text AS created_at, o.updated_at::text AS updated_at,
+    coalesce(o.reference, '') AS reference, coalesce(o.metadata::text, '')::text AS metadata
   FROM ledger.orders o JOIN ledger.events e ON e.id = o.event JOIN ledger.order_states n ON n.state = o.state
       WHERE o.id = sqlc.arg(order_id);
 
@@ -523,8 +545,9 @@ SELECT m.occurred_at::text AS at, s.label AS seat, m.seat_ver::text AS version,
 -- name: DetailPayments :many
 SELECT p.provider, p.provider_ref AS payment, p.attempt::text AS attempt, p.state, p.placed::text AS pays_the_order,
     p.currency, p.amount::text AS amount_minor, p.captured::text AS captured_minor,
-       p.refunded::text AS refunded_minor FROM ledger.payments p WHERE p.order_id = sqlc.arg(order_id)
-           ORDER BY p.created_at;
+       p.refunded::text AS refunded_minor, coalesce(d.reference, '') AS box_office_reference
+  FROM ledger.payments p LEFT JOIN ledger.desk_payments d ON d.payment = p.id
+ WHERE p.order_id = sqlc.arg(order_id) ORDER BY p.created_at;
 
 -- name: DetailFacts :many
 SELECT e.recorded_at::text AS told_at, e.kind, coalesce(e.currency, '') AS currency,

@@ -205,9 +205,6 @@ SELECT count(*) FILTER (WHERE ledger.order_has_seats(o.state))::bigint AS paid_o
        coalesce(sum(o.total) FILTER (WHERE ledger.order_has_seats(o.state)), 0)::bigint AS amount
   FROM ledger.orders o WHERE sqlc.arg(event)::int = 0 OR o.event = sqlc.arg(event);
 
--- name: InvoiceCount :one
-SELECT count(*)::bigint FROM ledger.invoices;
-
 -- Returns gaps in invoice series, and documents that differ from their lines. Events share series, so a gap has no
 -- event.
 -- name: BreaksOfInvoices :many

@@ -273,9 +273,6 @@ SELECT x.id, x.event, x.from_seg, x.to_seg, x.n FROM ledger.grants x
 SELECT ((SELECT count(*) FROM ledger.segments g WHERE @event::int = 0 OR g.event = @event)
       + (SELECT count(*) FROM ledger.grants x WHERE @event::int = 0 OR x.event = @event))::bigint;
 
--- name: TillCount :one
-SELECT count(*)::bigint FROM ledger.desk_payments;
-
 -- Returns box office payments that have no till entry, differ from it, or whose postings differ from their net amount.
 -- name: BreaksOfTills :many
 SELECT p.id, p.currency, p.amount, coalesce(d.amount, 0)::bigint AS till, (p.captured - p.refunded)::bigint AS kept,
@@ -288,8 +285,13 @@ SELECT p.id, p.currency, p.amount, coalesce(d.amount, 0)::bigint AS till, (p.cap
        OR sqlc.arg(event)::int = (SELECT o.event FROM ledger.orders o WHERE o.id = p.order_id))
  ORDER BY p.id LIMIT sqlc.arg(count);
 
+-- Counts the moves, their steps, the areas, and the numbered seats of events with allocations.
 -- name: ReconcileMovesRows :one
-SELECT count(*) FROM ledger.move_steps x WHERE @event::int = 0 OR x.event = @event;
+SELECT ((SELECT count(*) FROM ledger.moves m WHERE @event::int = 0 OR m.event = @event)
+      + (SELECT count(*) FROM ledger.move_steps x WHERE @event::int = 0 OR x.event = @event)
+      + (SELECT coalesce(sum(CASE WHEN g.area THEN 1 ELSE g.capacity END), 0) FROM ledger.segments g
+          WHERE (@event::int = 0 OR g.event = @event)
+            AND (g.area OR g.event IN (SELECT a.event FROM ledger.allocations a))))::bigint;
 
 -- A seat is in the target allocation of its last move. Only events with allocations are read.
 -- name: ReconcileSeatAllocations :many

@@ -36,13 +36,16 @@ SELECT ledger.refund_assign_unpaid(sqlc.arg(provider)::text, sqlc.arg(event_id):
 
 -- name: RefundsUnpaid :many
 SELECT u.id, u.order_id, e.slug, u.currency, ledger.refund_due(u.id)::bigint AS due, u.status::text AS status,
-       u.error::text AS error, u.at::timestamptz AS at
+       u.error::text AS error, u.at::timestamptz AS at, y.provider, y.provider_ref
   FROM ledger.v_refunds_unpaid u JOIN ledger.orders o ON o.id = u.order_id JOIN ledger.events e ON e.id = o.event
+  JOIN ledger.payments y ON y.id = u.payment
  ORDER BY u.at, u.id;
 
--- name: RefundsRejectedCount :one
-SELECT count(*)::bigint FROM ledger.v_refunds_unpaid u JOIN ledger.orders o ON o.id = u.order_id
- WHERE u.status = 'rejected' AND (sqlc.arg(event)::int = 0 OR o.event = sqlc.arg(event)::int);
+-- name: RefundsUnpaidCounts :one
+SELECT count(*) FILTER (WHERE u.status = 'rejected')::bigint AS rejected,
+       count(*) FILTER (WHERE u.status = 'external')::bigint AS external
+  FROM ledger.v_refunds_unpaid u JOIN ledger.orders o ON o.id = u.order_id
+ WHERE sqlc.arg(event)::int = 0 OR o.event = sqlc.arg(event)::int;
 
 -- Records and posts that the provider has sent a refund. Returns false if that was already recorded.
 -- name: RefundSent :one

@@ -22,13 +22,9 @@ UNION ALL SELECT r.order_id FROM ledger.refunds r WHERE r.id = @id::uuid;
 -- name: SearchInvoice :many
 SELECT order_id FROM ledger.invoices WHERE series = @series AND number = @number;
 
--- The indexes of references begin with the provider, so the query skips from one provider to the next.
+-- The indexes of references begin with the provider, so the query looks the reference up for each provider.
 -- name: SearchPayment :many
-WITH RECURSIVE providers(provider) AS (
-    SELECT min(a.provider) FROM ledger.payments a
-     UNION ALL
-    SELECT (SELECT min(b.provider) FROM ledger.payments b WHERE b.provider > v.provider) FROM providers v
-     WHERE v.provider IS NOT NULL)
+WITH providers AS (SELECT unnest(ledger.payment_providers()) AS provider)
 SELECT p.order_id
   FROM (SELECT (SELECT x.id FROM ledger.payments x WHERE x.provider = v.provider AND x.provider_ref = @ref::text) AS id
           FROM providers v
@@ -41,6 +37,16 @@ SELECT p.order_id
        LATERAL (SELECT y.order_id FROM ledger.payments y WHERE y.id = f.id OFFSET 0) p
  WHERE (SELECT o.event FROM ledger.orders o WHERE o.id = p.order_id) = ANY (@events::int[]) LIMIT @most;
 
+-- name: SearchReference :many
+SELECT o.id FROM (SELECT x.id, x.event FROM ledger.orders x WHERE x.reference = @reference::text
+                   ORDER BY x.created_at DESC OFFSET 0) o
+ WHERE o.event = ANY (@events::int[]) LIMIT @most;
+
+-- name: SearchMetadata :many
+SELECT o.id FROM (SELECT x.id, x.event FROM ledger.orders x WHERE x.metadata IS NOT NULL
+                     AND jsonb_path_query_array(x.metadata, '$.*') @> jsonb_build_array(@value::text) OFFSET 0) o
+ WHERE o.event = ANY (@events::int[]) LIMIT @most;
+
 -- Returns each order that has or had one of the seats.
 -- name: SearchSeats :many
 SELECT s.order_id FROM (SELECT unnest(@events::int[]) AS event, unnest(@seats::bigint[]) AS seat) w,
@@ -52,8 +58,18 @@ SELECT s.order_id FROM (SELECT unnest(@events::int[]) AS event, unnest(@seats::b
 -- name: OrdersFound :many
 SELECT o.id, o.event, o.state, o.total, o.currency, o.created_at,
        ARRAY(SELECT l.seat FROM ledger.order_lines l WHERE l.order_id = o.id AND l.refund IS NULL
-              ORDER BY l.seat)::bigint[] AS seats
+              ORDER BY l.seat)::bigint[] AS seats, coalesce(o.reference, '')::text AS reference, o.metadata,
+       ARRAY(SELECT coalesce(d.reference, p.provider_ref) FROM ledger.payments p
+               LEFT JOIN LATERAL (SELECT x.reference FROM ledger.desk_payments x
+                                   WHERE x.payment = p.id OFFSET 0) d ON true
+              WHERE p.order_id = o.id AND (p.external OR d.reference <> '')
+              ORDER BY p.attempt)::text[] AS payment_references
   FROM unnest(sqlc.arg(ids)::uuid[]) AS w(id),
-       LATERAL (SELECT x.id, x.event, x.state, x.total, x.currency, x.created_at FROM ledger.orders x
-                 WHERE x.id = w.id OFFSET 0) o
+       LATERAL (SELECT x.id, x.event, x.state, x.total, x.currency, x.created_at, x.reference, x.metadata
+                  FROM ledger.orders x WHERE x.id = w.id OFFSET 0) o
  WHERE o.event = ANY (@events::int[]) ORDER BY o.created_at DESC, o.id LIMIT @most;
+
+-- The function is in ledger/functions/order_list.sql.
+-- name: OrdersPage :one
+SELECT ledger.orders_page(@event::int, @state::int, @reference::text, @provider::text, @payment_reference::text,
+    @created_from::timestamptz, @created_before::timestamptz, @before_id::uuid, @most::int)::uuid[];

@@ -784,7 +784,8 @@ func (q *Queries) DetailMovements(ctx context.Context, orderID uuid.UUID) ([]Det
 
 const DetailOrder = `-- name: DetailOrder :many
 SELECT o.id::text AS "order", e.slug AS event, n.name AS state, o.currency, o.total::text AS total_minor,
-    o.buyer_ref AS buyer, o.created_at::text AS created_at, o.updated_at::text AS updated_at
+    o.buyer_ref AS buyer, o.created_at::text AS created_at, o.updated_at::text AS updated_at,
+    coalesce(o.reference, '') AS reference, coalesce(o.metadata::text, '')::text AS metadata
   FROM ledger.orders o JOIN ledger.events e ON e.id = o.event JOIN ledger.order_states n ON n.state = o.state
       WHERE o.id = $1
 `
@@ -798,6 +799,8 @@ type DetailOrderRow struct {
 	Buyer      string
 	CreatedAt  string
 	UpdatedAt  string
+	Reference  string
+	Metadata   string
 }
 
 func (q *Queries) DetailOrder(ctx context.Context, orderID uuid.UUID) ([]DetailOrderRow, error) {
@@ -818,6 +821,8 @@ func (q *Queries) DetailOrder(ctx context.Context, orderID uuid.UUID) ([]DetailO
 			&i.Buyer,
 			&i.CreatedAt,
 			&i.UpdatedAt,
+			&i.Reference,
+			&i.Metadata,
 		); err != nil {
 			return nil, err
 		}
@@ -890,20 +895,22 @@ func (q *Queries) DetailOrphanTransfers(ctx context.Context, provider string, re
 const DetailPayments = `-- name: DetailPayments :many
 SELECT p.provider, p.provider_ref AS payment, p.attempt::text AS attempt, p.state, p.placed::text AS pays_the_order,
     p.currency, p.amount::text AS amount_minor, p.captured::text AS captured_minor,
-       p.refunded::text AS refunded_minor FROM ledger.payments p WHERE p.order_id = $1
-           ORDER BY p.created_at
+       p.refunded::text AS refunded_minor, coalesce(d.reference, '') AS box_office_reference
+  FROM ledger.payments p LEFT JOIN ledger.desk_payments d ON d.payment = p.id
+ WHERE p.order_id = $1 ORDER BY p.created_at
 `
 
 type DetailPaymentsRow struct {
-	Provider      string
-	Payment       string
-	Attempt       string
-	State         string
-	PaysTheOrder  string
-	Currency      string
-	AmountMinor   string
-	CapturedMinor string
-	RefundedMinor string
+	Provider           string
+	Payment            string
+	Attempt            string
+	State              string
+	PaysTheOrder       string
+	Currency           string
+	AmountMinor        string
+	CapturedMinor      string
+	RefundedMinor      string
+	BoxOfficeReference string
 }
 
 func (q *Queries) DetailPayments(ctx context.Context, orderID uuid.UUID) ([]DetailPaymentsRow, error) {
@@ -925,6 +932,7 @@ func (q *Queries) DetailPayments(ctx context.Context, orderID uuid.UUID) ([]Deta
 			&i.AmountMinor,
 			&i.CapturedMinor,
 			&i.RefundedMinor,
+			&i.BoxOfficeReference,
 		); err != nil {
 			return nil, err
 		}
@@ -1359,7 +1367,8 @@ const ExportOrders = `-- name: ExportOrders :many
 SELECT o.id::text, e.slug, n.name, o.attempt::text, o.buyer_ref, o.currency, o.total::text, coalesce(l.seats, 0)::text,
     coalesce(p.captured, 0)::text, coalesce(p.refunded, 0)::text,
        o.created_at::text, o.updated_at::text, coalesce(d.disputed, 0)::text,
-       (coalesce(d.charged_back, 0) + coalesce(f.charged_back, 0))::text
+       (coalesce(d.charged_back, 0) + coalesce(f.charged_back, 0))::text, o.reference, o.metadata::text, w.provider,
+       nullif(coalesce(k.reference, CASE WHEN w.provider <> 'free' THEN w.provider_ref END), '')::text
   FROM ledger.orders o JOIN ledger.events e ON e.id = o.event JOIN ledger.order_states n ON n.state = o.state
   LEFT JOIN (SELECT x.order_id, sum(x.amount) FILTER (WHERE x.state <> 'won') AS disputed,
                     sum((SELECT sum(t.amount) FROM ledger.transfers t WHERE t.source = 'dispute:' || x.id))
@@ -1370,6 +1379,9 @@ SELECT o.id::text, e.slug, n.name, o.attempt::text, o.buyer_ref, o.currency, o.t
   LEFT JOIN (SELECT x.order_id, count(*) AS seats FROM ledger.order_lines x GROUP BY 1) l ON l.order_id = o.id
   LEFT JOIN (SELECT y.order_id, sum(y.captured) AS captured, sum(y.refunded) AS refunded FROM ledger.payments y
       GROUP BY 1) p ON p.order_id = o.id
+  LEFT JOIN (SELECT DISTINCT ON (y.order_id) y.order_id, y.id, y.provider, y.provider_ref FROM ledger.payments y
+              ORDER BY y.order_id, y.placed DESC, y.attempt DESC, y.created_at DESC) w ON w.order_id = o.id
+  LEFT JOIN ledger.desk_payments k ON k.payment = w.id
  WHERE o.created_at >= (SELECT ledger.business_day_end($1::date - 1))
      AND o.created_at < (SELECT ledger.business_day_end($2::date))
      AND ($3::int = 0 OR o.event = $3::int)
@@ -1392,8 +1404,13 @@ type ExportOrdersRow struct {
 	OUpdatedAt string
 	Column13   string
 	Column14   string
+	Reference  sql.NullString
+	OMetadata  string
+	Provider   string
+	Column18   string
 }
 
+// The payment is the one that pays the order, or else the latest.
 func (q *Queries) ExportOrders(ctx context.Context, firstDay time.Time, lastDay time.Time, event int32, organiser string) ([]ExportOrdersRow, error) {
 	rows, err := q.db.QueryContext(ctx, ExportOrders,
 		firstDay,
@@ -1423,6 +1440,10 @@ func (q *Queries) ExportOrders(ctx context.Context, firstDay time.Time, lastDay 
 			&i.OUpdatedAt,
 			&i.Column13,
 			&i.Column14,
+			&i.Reference,
+			&i.OMetadata,
+			&i.Provider,
+			&i.Column18,
 		); err != nil {
 			return nil, err
 		}
@@ -1681,7 +1702,7 @@ func (q *Queries) FinanceDays(ctx context.Context, count int32) ([]FinanceDaysRo
 const FinanceFind = `-- name: FinanceFind :many
 SELECT h.found, coalesce(o.id::text, '') AS "order", coalesce(e.slug, '') AS event, coalesce(n.name, '') AS state,
     coalesce(o.currency, '') AS currency, coalesce(o.total::text, '') AS total_minor,
-       coalesce(o.created_at::text, '') AS ordered_at,
+       coalesce(o.created_at::text, '') AS ordered_at, coalesce(o.reference, '') AS reference,
            coalesce('order ' || o.id, 'payment ' || h.provider || ' ' || h.ref) AS detail
   FROM (SELECT 'order' AS found, x.id AS order_id, '' AS provider, '' AS ref FROM ledger.orders x
       WHERE $1::text <> ''
@@ -1695,11 +1716,20 @@ SELECT h.found, coalesce(o.id::text, '') AS "order", coalesce(e.slug, '') AS eve
         UNION SELECT 'payment', x.order_id, '', '' FROM ledger.payments x
          WHERE lower(x.provider_ref) = $2::text OR $1::text <> ''
              AND right(replace(x.id::text, '-', ''), length($1::text)) = $1::text
+        UNION SELECT 'payment', x.order_id, '', '' FROM ledger.payments x
+         WHERE x.external AND lower(x.provider_ref) = lower($3::text)
+        UNION SELECT 'payment', y.order_id, '', '' FROM ledger.desk_payments x
+            JOIN ledger.payments y ON y.id = x.payment
+         WHERE x.reference <> '' AND lower(x.reference) IN ($2::text, lower($3::text))
+        UNION SELECT 'reference', x.id, '', '' FROM ledger.orders x
+         WHERE lower(x.reference) IN ($2::text, lower($3::text))
+        UNION SELECT 'metadata', x.id, '', '' FROM ledger.orders x WHERE x.metadata IS NOT NULL
+           AND jsonb_path_query_array(x.metadata, '$.*') @> jsonb_build_array($3::text)
         UNION SELECT 'payment', y.order_id, '', '' FROM ledger.payment_names x
             JOIN ledger.payments y ON y.id = x.payment WHERE lower(x.name) = $2::text
         UNION SELECT replace(x.kind, '_', ' ') || ' ' || upper(x.series) || '-'
             || lpad(x.number::text, greatest(6, length(x.number::text)), '0'), x.order_id, '', '' FROM ledger.invoices x
-         WHERE x.number = $3::bigint AND $4::text IN ('', x.series)
+         WHERE x.number = $4::bigint AND $5::text IN ('', x.series)
         UNION SELECT 'payment that is not ours', NULL, x.provider, x.provider_ref FROM ledger.settlement_lines x
          WHERE $2::text IN (lower(x.provider_ref), lower(x.balance_txn), lower(x.source_ref))
              AND x.category <> 'payout' AND x.provider_ref IS NOT NULL
@@ -1715,7 +1745,7 @@ SELECT h.found, coalesce(o.id::text, '') AS "order", coalesce(e.slug, '') AS eve
         UNION SELECT 'refund or dispute', y.order_id, '', ''
             FROM ledger.payment_events x JOIN ledger.payments y ON y.provider = x.provider
             AND y.provider_ref = x.provider_ref
-         WHERE lower(split_part(x.event_id, ':', 1)) = $2::text
+         WHERE NOT y.external AND lower(split_part(x.event_id, ':', 1)) = $2::text
         UNION SELECT 'payment that is not ours', NULL, x.provider, x.provider_ref FROM ledger.payment_events x
          WHERE lower(x.provider_ref) = $2::text
              AND NOT EXISTS (SELECT 1 FROM ledger.payments y
@@ -1724,13 +1754,14 @@ SELECT h.found, coalesce(o.id::text, '') AS "order", coalesce(e.slug, '') AS eve
                WHERE y.provider = x.provider AND y.name = x.provider_ref)) h
   LEFT JOIN ledger.orders o ON o.id = h.order_id LEFT JOIN ledger.events e ON e.id = o.event LEFT
       JOIN ledger.order_states n ON n.state = o.state
- WHERE $5::text IN ('', e.organiser)
- ORDER BY o.created_at DESC, o.id, 1 LIMIT $6
+ WHERE $6::text IN ('', e.organiser)
+ ORDER BY o.created_at DESC, o.id, 1 LIMIT $7
 `
 
 type FinanceFindParams struct {
 	Hex       string
 	Text      string
+	Verbatim  string
 	Number    int64
 	Series    string
 	Organiser string
@@ -1745,16 +1776,18 @@ type FinanceFindRow struct {
 	Currency   string
 	TotalMinor interface{}
 	OrderedAt  interface{}
+	Reference  string
 	Detail     interface{}
 }
 
 // Searches for an identifier from a page, a printout or a provider's report. hex is an ID without dashes, or its
-// suffix; text is in lower case. IDs are scanned on purpose: a suffix index would cost sales more than it saves
-// finance.
+// suffix; text is in lower case; verbatim is the input with its label and punctuation, which a shop's reference may
+// contain. IDs are scanned on purpose: a suffix index would cost sales more than it saves finance.
 func (q *Queries) FinanceFind(ctx context.Context, arg FinanceFindParams) ([]FinanceFindRow, error) {
 	rows, err := q.db.QueryContext(ctx, FinanceFind,
 		arg.Hex,
 		arg.Text,
+		arg.Verbatim,
 		arg.Number,
 		arg.Series,
 		arg.Organiser,
@@ -1775,6 +1808,7 @@ func (q *Queries) FinanceFind(ctx context.Context, arg FinanceFindParams) ([]Fin
 			&i.Currency,
 			&i.TotalMinor,
 			&i.OrderedAt,
+			&i.Reference,
 			&i.Detail,
 		); err != nil {
 			return nil, err
@@ -2050,12 +2084,63 @@ func (q *Queries) FinanceRefundsElsewhere(ctx context.Context, count int32) ([]F
 	return items, nil
 }
 
+const FinanceRefundsExternal = `-- name: FinanceRefundsExternal :many
+SELECT 'ref_' || u.id AS refund, e.slug AS event, y.provider, y.provider_ref AS payment, u.currency,
+       ledger.refund_due(u.id)::text AS due_minor, u.at::text AS at, 'order ' || u.order_id AS detail
+  FROM ledger.v_refunds_unpaid u JOIN ledger.orders o ON o.id = u.order_id JOIN ledger.events e ON e.id = o.event
+  JOIN ledger.payments y ON y.id = u.payment
+ WHERE u.status = 'external' ORDER BY u.at, u.id LIMIT $1
+`
+
+type FinanceRefundsExternalRow struct {
+	Refund   interface{}
+	Event    string
+	Provider string
+	Payment  string
+	Currency string
+	DueMinor string
+	At       string
+	Detail   interface{}
+}
+
+func (q *Queries) FinanceRefundsExternal(ctx context.Context, count int32) ([]FinanceRefundsExternalRow, error) {
+	rows, err := q.db.QueryContext(ctx, FinanceRefundsExternal, count)
+	if err != nil {
+		return nil, err
+	}
+	defer rows.Close()
+	items := []FinanceRefundsExternalRow{}
+	for rows.Next() {
+		var i FinanceRefundsExternalRow
+		if err := rows.Scan(
+			&i.Refund,
+			&i.Event,
+			&i.Provider,
+			&i.Payment,
+			&i.Currency,
+			&i.DueMinor,
+			&i.At,
+			&i.Detail,
+		); err != nil {
+			return nil, err
+		}
+		items = append(items, i)
+	}
+	if err := rows.Close(); err != nil {
+		return nil, err
+	}
+	if err := rows.Err(); err != nil {
+		return nil, err
+	}
+	return items, nil
+}
+
 const FinanceRefundsUnpaid = `-- name: FinanceRefundsUnpaid :many
 SELECT 'ref_' || u.id AS refund, replace(u.status, '_', ' ') AS status, e.slug AS event, u.currency,
        ledger.refund_due(u.id)::text AS due_minor, u.error::text AS error, u.at::text AS at,
        'order ' || u.order_id AS detail
   FROM ledger.v_refunds_unpaid u JOIN ledger.orders o ON o.id = u.order_id JOIN ledger.events e ON e.id = o.event
- ORDER BY u.at, u.id LIMIT $1
+ WHERE u.status <> 'external' ORDER BY u.at, u.id LIMIT $1
 `
 
 type FinanceRefundsUnpaidRow struct {
@@ -2423,22 +2508,6 @@ func (q *Queries) OrderOrganiser(ctx context.Context, id uuid.UUID) (string, err
 	var organiser string
 	err := row.Scan(&organiser)
 	return organiser, err
-}
-
-const OtherProviders = `-- name: OtherProviders :one
-SELECT (EXISTS (SELECT 1 FROM ledger.payments WHERE provider < 'free')
-    OR EXISTS (SELECT 1 FROM ledger.payments WHERE provider > 'free' AND provider < 'sandbox')
-     OR EXISTS (SELECT 1 FROM ledger.payments WHERE provider > 'sandbox')
-         OR EXISTS (SELECT 1 FROM ledger.settlement_files WHERE provider <> 'sandbox'))::boolean
-`
-
-// Reports whether a provider other than the sandbox has payments or settlements. Free orders do not count. Each EXISTS
-// reads one index entry.
-func (q *Queries) OtherProviders(ctx context.Context) (bool, error) {
-	row := q.db.QueryRowContext(ctx, OtherProviders)
-	var column_1 bool
-	err := row.Scan(&column_1)
-	return column_1, err
 }
 
 const PaymentOrder = `-- name: PaymentOrder :one
@@ -2912,8 +2981,40 @@ func (q *Queries) SettlementPost(ctx context.Context, file int64) error {
 	return err
 }
 
+const SettlementProviders = `-- name: SettlementProviders :many
+SELECT p.name::text FROM (SELECT unnest(ledger.payment_providers()) AS name
+                           UNION SELECT f.provider FROM ledger.settlement_files f) p
+ WHERE p.name NOT IN ('desk', 'free') ORDER BY 1
+`
+
+// Returns the providers that have payments or settlement files. The box office and free orders have no settlements.
+func (q *Queries) SettlementProviders(ctx context.Context) ([]string, error) {
+	rows, err := q.db.QueryContext(ctx, SettlementProviders)
+	if err != nil {
+		return nil, err
+	}
+	defer rows.Close()
+	items := []string{}
+	for rows.Next() {
+		var p_name string
+		if err := rows.Scan(&p_name); err != nil {
+			return nil, err
+		}
+		items = append(items, p_name)
+	}
+	if err := rows.Close(); err != nil {
+		return nil, err
+	}
+	if err := rows.Err(); err != nil {
+		return nil, err
+	}
+	return items, nil
+}
+
 const SettlementSums = `-- name: SettlementSums :many
-SELECT provider::text AS provider, currency::text AS currency, verdict::text AS verdict, count(*)::bigint AS n,
+SELECT provider::text AS provider, currency::text AS currency, verdict::text AS verdict,
+    count(*) FILTER (WHERE $1::int = 0
+        OR order_id IN (SELECT o.id FROM ledger.orders o WHERE o.event = $1::int))::bigint AS n,
     sum(ledger_net - settled_net)::bigint AS open
   FROM ledger.v_settlement_breaks GROUP BY 1, 2, 3 ORDER BY 1, 2, 3
 `
@@ -2926,9 +3027,9 @@ type SettlementSumsRow struct {
 	Open     int64
 }
 
-// Returns the number of payments and their unsettled amount, by verdict.
-func (q *Queries) SettlementSums(ctx context.Context) ([]SettlementSumsRow, error) {
-	rows, err := q.db.QueryContext(ctx, SettlementSums)
+// Returns the number of payments and their unsettled amount, by verdict. Only the number is limited to the event.
+func (q *Queries) SettlementSums(ctx context.Context, event int32) ([]SettlementSumsRow, error) {
+	rows, err := q.db.QueryContext(ctx, SettlementSums, event)
 	if err != nil {
 		return nil, err
 	}

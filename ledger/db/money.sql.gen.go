@@ -689,17 +689,6 @@ func (q *Queries) DisputeCount(ctx context.Context, event int32) (int64, error) 
 	return column_1, err
 }
 
-const InvoiceCount = `-- name: InvoiceCount :one
-SELECT count(*)::bigint FROM ledger.invoices
-`
-
-func (q *Queries) InvoiceCount(ctx context.Context) (int64, error) {
-	row := q.db.QueryRowContext(ctx, InvoiceCount)
-	var column_1 int64
-	err := row.Scan(&column_1)
-	return column_1, err
-}
-
 const OrderTotals = `-- name: OrderTotals :one
 SELECT count(*) FILTER (WHERE ledger.order_has_seats(o.state))::bigint AS paid_orders,
        (SELECT count(*) FROM ledger.order_lines l JOIN ledger.orders x ON x.id = l.order_id

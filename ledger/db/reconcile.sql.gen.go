@@ -611,14 +611,19 @@ func (q *Queries) ReconcileMoves(ctx context.Context, event int32, maxRows int32
 }
 
 const ReconcileMovesRows = `-- name: ReconcileMovesRows :one
-SELECT count(*) FROM ledger.move_steps x WHERE $1::int = 0 OR x.event = $1
+SELECT ((SELECT count(*) FROM ledger.moves m WHERE $1::int = 0 OR m.event = $1)
+      + (SELECT count(*) FROM ledger.move_steps x WHERE $1::int = 0 OR x.event = $1)
+      + (SELECT coalesce(sum(CASE WHEN g.area THEN 1 ELSE g.capacity END), 0) FROM ledger.segments g
+          WHERE ($1::int = 0 OR g.event = $1)
+            AND (g.area OR g.event IN (SELECT a.event FROM ledger.allocations a))))::bigint
 `
 
+// Counts the moves, their steps, the areas, and the numbered seats of events with allocations.
 func (q *Queries) ReconcileMovesRows(ctx context.Context, event int32) (int64, error) {
 	row := q.db.QueryRowContext(ctx, ReconcileMovesRows, event)
-	var count int64
-	err := row.Scan(&count)
-	return count, err
+	var column_1 int64
+	err := row.Scan(&column_1)
+	return column_1, err
 }
 
 const ReconcileParts = `-- name: ReconcileParts :many
@@ -1164,15 +1169,4 @@ func (q *Queries) StockRows(ctx context.Context, event int32) (StockRowsRow, err
 		&i.Sales,
 	)
 	return i, err
-}
-
-const TillCount = `-- name: TillCount :one
-SELECT count(*)::bigint FROM ledger.desk_payments
-`
-
-func (q *Queries) TillCount(ctx context.Context) (int64, error) {
-	row := q.db.QueryRowContext(ctx, TillCount)
-	var column_1 int64
-	err := row.Scan(&column_1)
-	return column_1, err
 }

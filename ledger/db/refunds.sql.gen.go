@@ -606,18 +606,6 @@ func (q *Queries) RefundsOfOrder(ctx context.Context, orderID uuid.UUID) ([]Refu
 	return items, nil
 }
 
-const RefundsRejectedCount = `-- name: RefundsRejectedCount :one
-SELECT count(*)::bigint FROM ledger.v_refunds_unpaid u JOIN ledger.orders o ON o.id = u.order_id
- WHERE u.status = 'rejected' AND ($1::int = 0 OR o.event = $1::int)
-`
-
-func (q *Queries) RefundsRejectedCount(ctx context.Context, event int32) (int64, error) {
-	row := q.db.QueryRowContext(ctx, RefundsRejectedCount, event)
-	var column_1 int64
-	err := row.Scan(&column_1)
-	return column_1, err
-}
-
 const RefundsSettled = `-- name: RefundsSettled :many
 SELECT coalesce(l.source_ref, b.provider_ref)::text AS refund, b.provider::text AS provider,
     b.provider_ref::text AS provider_ref, b.order_id::uuid AS order_id, e.slug, b.currency::text AS currency,
@@ -681,20 +669,23 @@ func (q *Queries) RefundsSettled(ctx context.Context) ([]RefundsSettledRow, erro
 
 const RefundsUnpaid = `-- name: RefundsUnpaid :many
 SELECT u.id, u.order_id, e.slug, u.currency, ledger.refund_due(u.id)::bigint AS due, u.status::text AS status,
-       u.error::text AS error, u.at::timestamptz AS at
+       u.error::text AS error, u.at::timestamptz AS at, y.provider, y.provider_ref
   FROM ledger.v_refunds_unpaid u JOIN ledger.orders o ON o.id = u.order_id JOIN ledger.events e ON e.id = o.event
+  JOIN ledger.payments y ON y.id = u.payment
  ORDER BY u.at, u.id
 `
 
 type RefundsUnpaidRow struct {
-	ID       uuid.UUID
-	OrderID  uuid.UUID
-	Slug     string
-	Currency string
-	Due      int64
-	Status   string
-	Error    string
-	At       time.Time
+	ID          uuid.UUID
+	OrderID     uuid.UUID
+	Slug        string
+	Currency    string
+	Due         int64
+	Status      string
+	Error       string
+	At          time.Time
+	Provider    string
+	ProviderRef string
 }
 
 func (q *Queries) RefundsUnpaid(ctx context.Context) ([]RefundsUnpaidRow, error) {
@@ -715,6 +706,8 @@ func (q *Queries) RefundsUnpaid(ctx context.Context) ([]RefundsUnpaidRow, error)
 			&i.Status,
 			&i.Error,
 			&i.At,
+			&i.Provider,
+			&i.ProviderRef,
 		); err != nil {
 			return nil, err
 		}
@@ -727,6 +720,25 @@ func (q *Queries) RefundsUnpaid(ctx context.Context) ([]RefundsUnpaidRow, error)
 		return nil, err
 	}
 	return items, nil
+}
+
+const RefundsUnpaidCounts = `-- name: RefundsUnpaidCounts :one
+SELECT count(*) FILTER (WHERE u.status = 'rejected')::bigint AS rejected,
+       count(*) FILTER (WHERE u.status = 'external')::bigint AS external
+  FROM ledger.v_refunds_unpaid u JOIN ledger.orders o ON o.id = u.order_id
+ WHERE $1::int = 0 OR o.event = $1::int
+`
+
+type RefundsUnpaidCountsRow struct {
+	Rejected int64
+	External int64
+}
+
+func (q *Queries) RefundsUnpaidCounts(ctx context.Context, event int32) (RefundsUnpaidCountsRow, error) {
+	row := q.db.QueryRowContext(ctx, RefundsUnpaidCounts, event)
+	var i RefundsUnpaidCountsRow
+	err := row.Scan(&i.Rejected, &i.External)
+	return i, err
 }
 
 const SeatsLeft = `-- name: SeatsLeft :many

@@ -11,27 +11,36 @@ import (
 
 	"github.com/google/uuid"
 	"github.com/lib/pq"
+	"github.com/sqlc-dev/pqtype"
 	"ticketrush/stockd/stock"
 )
 
 const OrdersFound = `-- name: OrdersFound :many
 SELECT o.id, o.event, o.state, o.total, o.currency, o.created_at,
        ARRAY(SELECT l.seat FROM ledger.order_lines l WHERE l.order_id = o.id AND l.refund IS NULL
-              ORDER BY l.seat)::bigint[] AS seats
+              ORDER BY l.seat)::bigint[] AS seats, coalesce(o.reference, '')::text AS reference, o.metadata,
+       ARRAY(SELECT coalesce(d.reference, p.provider_ref) FROM ledger.payments p
+               LEFT JOIN LATERAL (SELECT x.reference FROM ledger.desk_payments x
+                                   WHERE x.payment = p.id OFFSET 0) d ON true
+              WHERE p.order_id = o.id AND (p.external OR d.reference <> '')
+              ORDER BY p.attempt)::text[] AS payment_references
   FROM unnest($1::uuid[]) AS w(id),
-       LATERAL (SELECT x.id, x.event, x.state, x.total, x.currency, x.created_at FROM ledger.orders x
-                 WHERE x.id = w.id OFFSET 0) o
+       LATERAL (SELECT x.id, x.event, x.state, x.total, x.currency, x.created_at, x.reference, x.metadata
+                  FROM ledger.orders x WHERE x.id = w.id OFFSET 0) o
  WHERE o.event = ANY ($2::int[]) ORDER BY o.created_at DESC, o.id LIMIT $3
 `
 
 type OrdersFoundRow struct {
-	ID        uuid.UUID
-	Event     stock.EventID
-	State     int16
-	Total     int64
-	Currency  string
-	CreatedAt time.Time
-	Seats     []int64
+	ID                uuid.UUID
+	Event             stock.EventID
+	State             int16
+	Total             int64
+	Currency          string
+	CreatedAt         time.Time
+	Seats             []int64
+	Reference         string
+	Metadata          pqtype.NullRawMessage
+	PaymentReferences []string
 }
 
 // Returns summaries of the given orders, newest first, without refunded seats.
@@ -52,6 +61,9 @@ func (q *Queries) OrdersFound(ctx context.Context, ids []uuid.UUID, events []int
 			&i.Currency,
 			&i.CreatedAt,
 			pq.Array(&i.Seats),
+			&i.Reference,
+			&i.Metadata,
+			pq.Array(&i.PaymentReferences),
 		); err != nil {
 			return nil, err
 		}
@@ -64,6 +76,41 @@ func (q *Queries) OrdersFound(ctx context.Context, ids []uuid.UUID, events []int
 		return nil, err
 	}
 	return items, nil
+}
+
+const OrdersPage = `-- name: OrdersPage :one
+SELECT ledger.orders_page($1::int, $2::int, $3::text, $4::text, $5::text,
+    $6::timestamptz, $7::timestamptz, $8::uuid, $9::int)::uuid[]
+`
+
+type OrdersPageParams struct {
+	Event            int32
+	State            int32
+	Reference        string
+	Provider         string
+	PaymentReference string
+	CreatedFrom      time.Time
+	CreatedBefore    time.Time
+	BeforeID         uuid.UUID
+	Most             int32
+}
+
+// The function is in ledger/functions/order_list.sql.
+func (q *Queries) OrdersPage(ctx context.Context, arg OrdersPageParams) ([]uuid.UUID, error) {
+	row := q.db.QueryRowContext(ctx, OrdersPage,
+		arg.Event,
+		arg.State,
+		arg.Reference,
+		arg.Provider,
+		arg.PaymentReference,
+		arg.CreatedFrom,
+		arg.CreatedBefore,
+		arg.BeforeID,
+		arg.Most,
+	)
+	var column_1 []uuid.UUID
+	err := row.Scan(pq.Array(&column_1))
+	return column_1, err
 }
 
 const SearchBuyer = `-- name: SearchBuyer :many
@@ -155,6 +202,35 @@ func (q *Queries) SearchInvoice(ctx context.Context, series string, number int64
 	return items, nil
 }
 
+const SearchMetadata = `-- name: SearchMetadata :many
+SELECT o.id FROM (SELECT x.id, x.event FROM ledger.orders x WHERE x.metadata IS NOT NULL
+                     AND jsonb_path_query_array(x.metadata, '$.*') @> jsonb_build_array($1::text) OFFSET 0) o
+ WHERE o.event = ANY ($2::int[]) LIMIT $3
+`
+
+func (q *Queries) SearchMetadata(ctx context.Context, value string, events []int32, most int32) ([]uuid.UUID, error) {
+	rows, err := q.db.QueryContext(ctx, SearchMetadata, value, pq.Array(events), most)
+	if err != nil {
+		return nil, err
+	}
+	defer rows.Close()
+	items := []uuid.UUID{}
+	for rows.Next() {
+		var id uuid.UUID
+		if err := rows.Scan(&id); err != nil {
+			return nil, err
+		}
+		items = append(items, id)
+	}
+	if err := rows.Close(); err != nil {
+		return nil, err
+	}
+	if err := rows.Err(); err != nil {
+		return nil, err
+	}
+	return items, nil
+}
+
 const SearchName = `-- name: SearchName :many
 SELECT c.order_id FROM (SELECT x.order_id, x.event FROM ledger.contacts x WHERE x.words @> $1::bigint[] OFFSET 0) c
  WHERE c.event = ANY ($2::int[]) LIMIT $3
@@ -211,11 +287,7 @@ func (q *Queries) SearchNumber(ctx context.Context, number []byte) ([]uuid.UUID,
 }
 
 const SearchPayment = `-- name: SearchPayment :many
-WITH RECURSIVE providers(provider) AS (
-    SELECT min(a.provider) FROM ledger.payments a
-     UNION ALL
-    SELECT (SELECT min(b.provider) FROM ledger.payments b WHERE b.provider > v.provider) FROM providers v
-     WHERE v.provider IS NOT NULL)
+WITH providers AS (SELECT unnest(ledger.payment_providers()) AS provider)
 SELECT p.order_id
   FROM (SELECT (SELECT x.id FROM ledger.payments x WHERE x.provider = v.provider AND x.provider_ref = $1::text) AS id
           FROM providers v
@@ -229,7 +301,7 @@ SELECT p.order_id
  WHERE (SELECT o.event FROM ledger.orders o WHERE o.id = p.order_id) = ANY ($2::int[]) LIMIT $3
 `
 
-// The indexes of references begin with the provider, so the query skips from one provider to the next.
+// The indexes of references begin with the provider, so the query looks the reference up for each provider.
 func (q *Queries) SearchPayment(ctx context.Context, ref string, events []int32, most int32) ([]uuid.UUID, error) {
 	rows, err := q.db.QueryContext(ctx, SearchPayment, ref, pq.Array(events), most)
 	if err != nil {
@@ -243,6 +315,35 @@ func (q *Queries) SearchPayment(ctx context.Context, ref string, events []int32,
 			return nil, err
 		}
 		items = append(items, order_id)
+	}
+	if err := rows.Close(); err != nil {
+		return nil, err
+	}
+	if err := rows.Err(); err != nil {
+		return nil, err
+	}
+	return items, nil
+}
+
+const SearchReference = `-- name: SearchReference :many
+SELECT o.id FROM (SELECT x.id, x.event FROM ledger.orders x WHERE x.reference = $1::text
+                   ORDER BY x.created_at DESC OFFSET 0) o
+ WHERE o.event = ANY ($2::int[]) LIMIT $3
+`
+
+func (q *Queries) SearchReference(ctx context.Context, reference string, events []int32, most int32) ([]uuid.UUID, error) {
+	rows, err := q.db.QueryContext(ctx, SearchReference, reference, pq.Array(events), most)
+	if err != nil {
+		return nil, err
+	}
+	defer rows.Close()
+	items := []uuid.UUID{}
+	for rows.Next() {
+		var id uuid.UUID
+		if err := rows.Scan(&id); err != nil {
+			return nil, err
+		}
+		items = append(items, id)
 	}
 	if err := rows.Close(); err != nil {
 		return nil, err

@@ -53,6 +53,7 @@ var exportKinds = map[string]exportKind{
 		{"currency", asText}, {"total_minor", asMinor}, {"seats", asNumber},
 		{"captured_minor", asMinor}, {"refunded_minor", asMinor}, {"created_at", asTime}, {"updated_at", asTime},
 		{"disputed_minor", asMinor}, {"charged_back_minor", asMinor},
+		{"reference", asText}, {"metadata", asText}, {"provider", asText}, {"payment_reference", asText},
 	}},
 	"invoices": {query: db.ExportInvoices, event: true, columns: []column{
 		{"document", asText}, {"series", asText}, {"number", asNumber}, {"kind", asText}, {"order", asText},

@@ -1,6 +1,7 @@
 package finance
 
 import (
+	"cmp"
 	"context"
 	"database/sql"
 	"errors"
@@ -61,12 +62,12 @@ func parseSearchKey(typed string) searchKey {
 
 // find returns a table of all records that match an identifier, or nil if there are none.
 func (d *Service) find(ctx context.Context, tx *sql.Tx, typed string) (*Table, error) {
-	n := parseSearchKey(typed)
-	if n.text == "" {
+	n, verbatim := parseSearchKey(typed), strings.TrimSpace(typed)
+	if verbatim == "" {
 		return nil, nil
 	}
-	found, err := readTable(ctx, tx, "found", "What has this number", db.FinanceFind, n.hex, n.text,
-		n.no, n.series, d.organiser, pageRows+1)
+	found, err := readTable(ctx, tx, "found", "What has this number", db.FinanceFind, n.hex, cmp.Or(n.text, verbatim),
+		verbatim, n.no, n.series, d.organiser, pageRows+1)
 	if err != nil || len(found.Rows) == 0 {
 		return nil, err
 	}

@@ -79,6 +79,7 @@ func (d *Service) tables() []overviewTable {
 		{"unpaid", "Refunds that the provider has not sent", db.FinanceRefundsUnpaid, limit},
 		{"seats", "Seat mismatches", db.FinanceSeatBreaks, limit},
 		{"invoices", "Missing or mismatched invoices", db.FinanceInvoiceBreaks, limit},
+		{"external", "Refunds that the shop owes for external payments", db.FinanceRefundsExternal, limit},
 		{"clearing", "Clearing accounts", db.FinanceClearing, limit},
 		{"trial", "Trial balance", db.FinanceTrialBalance, limit},
 		series,

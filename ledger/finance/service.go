@@ -18,7 +18,7 @@ type store interface {
 	BusinessDays(ctx context.Context) ([]db.BusinessDaysRow, error)
 	Closings(ctx context.Context) ([]db.ClosingsRow, error)
 	LastClosing(ctx context.Context) (db.LastClosingRow, error)
-	OtherProviders(ctx context.Context) (bool, error)
+	SettlementProviders(ctx context.Context) ([]string, error)
 }
 
 // reconciler binds the functions of package reconcile to a ledger.

@@ -7,8 +7,11 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"time"
+
+	"golang.org/x/text/unicode/norm"
 
 	"ticketrush/ledger/db"
 	"ticketrush/stockd/table"
@@ -119,14 +122,11 @@ func (d *Service) providerOf(ctx context.Context, format string, f *SettlementFi
 	if format != "" {
 		return format, nil
 	}
-	others := f.OtherProviders
-	if !others {
-		var err error
-		if others, err = d.ledger.OtherProviders(ctx); err != nil {
-			return "", err
-		}
+	used, err := d.ledger.SettlementProviders(ctx)
+	if err != nil {
+		return "", err
 	}
-	if others {
+	if f.OtherProviders || slices.ContainsFunc(used, func(name string) bool { return name != "sandbox" }) {
 		return "", fmt.Errorf("%w: name its provider with --provider %s", ErrSettlementProvider,
 			strings.Join(f.Providers, " or --provider "))
 	}
@@ -141,6 +141,9 @@ func (d *Service) storeLines(ctx context.Context, tx *sql.Tx, file int64, f *Set
 	flush := func() {
 		if failed == nil && len(p.Numbers) > 0 {
 			var n int
+			if failed = restoreReferences(ctx, tx, f.Provider, p.Refs); failed != nil {
+				return
+			}
 			if n, failed = d.adjustOthers(ctx, tx, f.Provider, &p, elsewhere); failed == nil {
 				failed = d.storeBatch(ctx, tx, p)
 			}
@@ -179,6 +182,35 @@ func (d *Service) storeLines(ctx context.Context, tx *sql.Tx, file int64, f *Set
 	})
 	flush()
 	return others, errors.Join(failed, err)
+}
+
+// restoreReferences undoes two changes that a payment's reference can undergo in a table: the apostrophe that keeps it
+// from being a formula, and the reader's Unicode normalization. It replaces a reference only if the ledger has no
+// payment with that spelling, and has one with the restored spelling.
+func restoreReferences(ctx context.Context, tx *sql.Tx, provider string, refs []string) error {
+	var lines []int
+	var spellings []string // for each of lines: as read, and restored
+	for i, ref := range refs {
+		bare := strings.TrimPrefix(ref, "'")
+		for _, restored := range slices.Compact([]string{bare, norm.NFD.String(bare)}) {
+			if restored != ref {
+				lines, spellings = append(lines, i), append(spellings, ref, restored)
+			}
+		}
+	}
+	if len(lines) == 0 {
+		return nil
+	}
+	known, err := db.New(tx).PaymentsKnown(ctx, provider, spellings)
+	if err != nil {
+		return err
+	}
+	for i, line := range slices.Backward(lines) { // the smaller change wins
+		if !known[2*i] && known[2*i+1] {
+			refs[line] = spellings[2*i+1]
+		}
+	}
+	return nil
 }
 
 // adjustOthers converts to adjustments the lines that belong to other systems using the same provider account. They

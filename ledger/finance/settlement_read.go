@@ -34,7 +34,7 @@ type SettlementLine struct {
 }
 
 const (
-	settlementTextMax   = 255     // bytes of an id
+	settlementTextMax   = 800     // bytes of an id; an external payment's reference has up to 200 characters
 	settlementAmountMax = 1 << 60 // sums of three cannot overflow
 	// Limits on how far in the future a line's time may be. Future times are normal for payouts, which carry their arrival
 	// date.

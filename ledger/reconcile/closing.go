@@ -120,6 +120,11 @@ func checkClosedDays(ctx context.Context, r *reconciler) error {
 }
 
 func checkClosedBalances(ctx context.Context, r *reconciler) error {
+	n, err := r.q.ClosedBalanceCount(ctx)
+	if err != nil {
+		return err
+	}
+	r.addRows(n)
 	rows, err := r.q.ClosedBalanceBreaks(ctx, r.limit())
 	for _, b := range rows {
 		r.addBreak(fmt.Sprintf("day %s account %s", b.Day.Format(time.DateOnly), b.Account),
@@ -131,6 +136,11 @@ func checkClosedBalances(ctx context.Context, r *reconciler) error {
 }
 
 func checkClosedParts(ctx context.Context, r *reconciler) error {
+	n, err := r.q.ClosedPartCount(ctx)
+	if err != nil {
+		return err
+	}
+	r.addRows(n)
 	rows, err := r.q.ClosedPartBreaks(ctx, r.limit())
 	for _, p := range rows {
 		r.addBreak(fmt.Sprintf("part %d", p.Part), "its batch %d is not the one that was signed on %s", p.Seq,

@@ -12,7 +12,7 @@ var invoiceChecks = []check{
 }
 
 func checkInvoices(ctx context.Context, r *reconciler) error {
-	n, err := r.q.InvoiceCount(ctx)
+	n, err := r.q.InvoiceCount(ctx, r.event)
 	if err != nil {
 		return err
 	}

@@ -121,6 +121,11 @@ func checkPostings(ctx context.Context, r *reconciler) error {
 }
 
 func checkRefunds(ctx context.Context, r *reconciler) error {
+	n, err := r.q.RefundCount(ctx, r.event)
+	if err != nil {
+		return err
+	}
+	r.addRows(n)
 	rows, err := r.q.BreaksOfRefunds(ctx, r.event)
 	for _, x := range rows {
 		r.addBreak("refunds "+x.ID.String(),
@@ -132,7 +137,7 @@ func checkRefunds(ctx context.Context, r *reconciler) error {
 }
 
 func checkTills(ctx context.Context, r *reconciler) error {
-	n, err := r.q.TillCount(ctx)
+	n, err := r.q.TillCount(ctx, r.event)
 	if err != nil {
 		return err
 	}
@@ -147,6 +152,11 @@ func checkTills(ctx context.Context, r *reconciler) error {
 }
 
 func checkLooseMoney(ctx context.Context, r *reconciler) error {
+	n, err := r.q.FundedPaymentCount(ctx, r.event)
+	if err != nil {
+		return err
+	}
+	r.addRows(n)
 	rows, err := r.q.BreaksOfLooseMoney(ctx, r.event)
 	for _, p := range rows {
 		r.addBreak("payments "+p.ID.String(), "%s is %s for order %s, but pays nothing, and no refund is under way",
@@ -156,6 +166,11 @@ func checkLooseMoney(ctx context.Context, r *reconciler) error {
 }
 
 func checkSuspense(ctx context.Context, r *reconciler) error {
+	n, err := r.q.SuspenseAccountCount(ctx)
+	if err != nil {
+		return err
+	}
+	r.addRows(n)
 	rows, err := r.q.BreaksOfSuspense(ctx)
 	for _, a := range rows {
 		if a.Balance < 0 {

@@ -160,13 +160,8 @@ func Run(ctx context.Context, l *ledger.DB, options Options) (*Report, error) {
 	if err := report.noteRecovery(ctx, q); err != nil {
 		return nil, fmt.Errorf("reconcile: %w", ledger.Explain(err))
 	}
-	rejected, err := q.RefundsRejectedCount(ctx, int32(options.Event))
-	if err != nil {
+	if err := report.noteUnpaidRefunds(ctx, q); err != nil {
 		return nil, fmt.Errorf("reconcile: %w", ledger.Explain(err))
-	}
-	if rejected > 0 {
-		report.Notes = append(report.Notes, fmt.Sprintf("%d refunds were rejected by their provider and are still owed: "+
-			"stockd refund unpaid lists them", rejected))
 	}
 	if err := report.resolveNames(ctx, q); err != nil {
 		return nil, fmt.Errorf("reconcile: %w", ledger.Explain(err))
@@ -178,4 +173,19 @@ func Run(ctx context.Context, l *ledger.DB, options Options) (*Report, error) {
 	}
 	report.Took = time.Since(start)
 	return report, nil
+}
+
+// noteUnpaidRefunds adds notes for the refunds that no node will send. They are still payable, so they are not
+// discrepancies.
+func (r *Report) noteUnpaidRefunds(ctx context.Context, q *db.Queries) error {
+	unpaid, err := q.RefundsUnpaidCounts(ctx, int32(r.Event))
+	if unpaid.Rejected > 0 {
+		r.Notes = append(r.Notes, fmt.Sprintf("%d refunds were rejected by their provider and are still owed: "+
+			"stockd refund unpaid lists them", unpaid.Rejected))
+	}
+	if unpaid.External > 0 {
+		r.Notes = append(r.Notes, fmt.Sprintf("%d refunds of external payments are owed by the shop, which has not "+
+			"reported them as sent: stockd refund unpaid lists them", unpaid.External))
+	}
+	return err
 }

@@ -31,7 +31,7 @@ var verdicts = map[string]string{
 var providerChecks = []string{"settlement", "clearing"}
 
 func checkProviders(ctx context.Context, r *reconciler) error {
-	sums, err := r.q.SettlementSums(ctx)
+	sums, err := r.q.SettlementSums(ctx, r.event)
 	if err != nil {
 		return err
 	}

@@ -69,6 +69,7 @@ POST   /v1/holds/{id}/order                        403    403   yes    yes yes  
 POST   /v1/holds/{id}/payments                     401    401   401    yes yes       yes        403     403  403  403     yes  404   401   401
 POST   /v1/payment-outcomes                        401    401   401    yes yes       yes        403     yes  403  403     yes  yes   401   401
 GET    /v1/orders                                  yes    yes   yes    yes yes       yes        yes     yes  yes  yes     yes  yes   yes   yes
+GET    /v1/events/{ev}/orders                      401    401   401    yes yes       yes        yes     yes  403  yes     yes  403   401   401
 POST   /v1/order-searches                          401    401   401    yes yes       yes        yes     403  403  403     yes  yes   401   401
 PATCH  /v1/orders/{id}/buyer                       401    401   401    yes yes       yes        yes     403  403  403     yes  404   401   401
 GET    /v1/orders/{id}                             403    403   yes    yes yes       yes        yes     403  403  403     yes  404   401   401

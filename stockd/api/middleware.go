@@ -47,6 +47,7 @@ type recorder struct {
 	http.ResponseWriter
 	status        int
 	onStart       func()        // if not nil, called before the first write
+	warning       string        // added last, because a forwarded response may already have it
 	writeTimeout  time.Duration // per write; 0 leaves deadlines to the wrapped writer
 	deadlineSetAt time.Time     // when the write deadline was last set
 }
@@ -65,6 +66,9 @@ func (r *recorder) Write(b []byte) (int, error) {
 func (r *recorder) beforeWrite(status int) {
 	if r.status == 0 {
 		r.status = status
+		if r.warning != "" {
+			rest.Warn(r, r.warning)
+		}
 		if r.onStart != nil {
 			r.onStart()
 		}
@@ -86,8 +90,8 @@ func (s *server) wrap(rt route) http.Handler {
 		rec := &recorder{ResponseWriter: w}
 		start := s.Now()
 		err := s.limitRead(rt, r)
-		if err == nil {
-			err = checkQuery(r)
+		if err == nil && r.URL.RawQuery != "" {
+			rec.warning, err = checkQuery(name, r.URL.RawQuery)
 		}
 		if err == nil {
 			err = s.admitAndServe(rt, rec, r)
@@ -99,21 +103,6 @@ func (s *server) wrap(rt route) http.Handler {
 			s.metrics.seconds.WithLabelValues(name, strconv.Itoa(rec.status)).Observe(s.Now().Sub(start).Seconds())
 		}
 	})
-}
-
-// checkQuery rejects query parameters that are not valid text for the database.
-func checkQuery(r *http.Request) error {
-	if r.URL.RawQuery == "" {
-		return nil
-	}
-	for name, values := range r.URL.Query() {
-		for _, value := range values {
-			if message := rest.CheckText(value, []byte(value)); message != "" {
-				return problem.InvalidField(name, message)
-			}
-		}
-	}
-	return nil
 }
 
 // writeError sends err as a problem document. If the response has already started, it aborts the connection, so that

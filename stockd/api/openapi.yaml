@@ -9,6 +9,8 @@ info:
 
     **Errors** are problem documents (RFC 9457); every `type` is in the schema `Problem`, with its fields.
 
+    **Warnings.** Any response may have `X-Stockd-Warning` headers, for humans. They report a probable mistake, such as a query parameter that the operation does not have and ignores.
+
     **Writes** need `Idempotency-Key`. The same key with the same payload gives the same outcome, with `Idempotency-Replayed: true`; with another payload it is rejected
     (422, key-reused). Keys are scoped per visitor, API key, API key with visitor, hold or order, and are kept for at least 24 hours.
 
@@ -926,11 +928,42 @@ paths:
       description: |
         Returns the orders and transferred tickets whose cookies the request has, newest first and at most 100 of each. The cookies are `order_‹uuid›` and
         `tkt_‹uuid›`; the API sets them when it creates an order, opens its link or transfers a ticket. Without cookies, the lists are empty.
+        An API key is ignored, with a warning: use `listEventOrders`.
       security: [{}]
       responses:
         '200':
           description: The lists.
+          headers: {X-Stockd-Warning: {$ref: '#/components/headers/Warning'}}
           content: {application/json: {schema: {$ref: '#/components/schemas/KnownOrders'}}}
+        default: {$ref: '#/components/responses/Refused'}
+
+  /v1/events/{ev}/orders:
+    parameters: [{$ref: '#/components/parameters/EventPath'}]
+    get:
+      operationId: listEventOrders
+      tags: [orders]
+      summary: List an event's orders, newest first.
+      description: |
+        An order must match all filters. While `has_more` is true, repeat the request with the last order's ID in `starting_after`. An order's position
+        never changes, so concurrent writes cause no order to be skipped or repeated. Orders that are opened after the first page may be missing.
+      security: [{apiKey: [sell]}, {apiKey: [support]}, {apiKey: [finance]}]
+      parameters:
+        - {name: state, in: query, schema: {$ref: '#/components/schemas/OrderState'}}
+        - {name: reference, in: query, description: "The order's exact reference.", schema: {type: string, minLength: 1, maxLength: 200}}
+        - {name: provider, in: query, description: 'Only orders with a payment at this provider, successful or not.', schema: {type: string, pattern: '^[a-z][a-z0-9_-]{0,31}$'}}
+        - {name: payment_reference, in: query, description: "A payment's identifier at its provider, or its reference at the box office.", schema: {type: string, minLength: 1, maxLength: 200}}
+        - {name: created_from, in: query, description: Only orders opened at or after this time., schema: {type: string, format: date-time}}
+        - {name: created_before, in: query, description: Only orders opened before this time., schema: {type: string, format: date-time}}
+        - {name: limit, in: query, description: The maximum number of orders., schema: {type: integer, minimum: 1, maximum: 100, default: 10}}
+        - {name: starting_after, in: query, description: The ID of the last order of the previous page., schema: {$ref: '#/components/schemas/OrderID'}}
+      responses:
+        '200':
+          description: One page.
+          headers: {X-Stockd-Warning: {$ref: '#/components/headers/Warning'}}
+          content: {application/json: {schema: {$ref: '#/components/schemas/OrderPage'}}}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
         default: {$ref: '#/components/responses/Refused'}
 
   /v1/orders/{id}:
@@ -957,7 +990,7 @@ paths:
     post:
       operationId: findOrders
       tags: [orders]
-      summary: Search orders by e-mail address, name, number, seat or payment.
+      summary: Search orders by e-mail address, name, number, seat, payment, reference or metadata.
       description: |
         This is a POST so that the search text appears in no URL; it needs no Idempotency-Key. An organiser's key finds only orders of that organiser's
         events. The audit log records the numbers of the matching orders, but never the text.
@@ -2073,7 +2106,7 @@ paths:
       summary: Get the financial records of an order or payment, or a series of invoices.
       security: [{apiKey: [finance]}]
       parameters:
-        - {name: of, in: query, required: true, schema: {type: string, minLength: 1, maxLength: 300}, description: "Any number that buyers see: of an order (with or without ord_, or its last 12 characters), a ticket, an invoice, or a provider's payment, charge, refund or dispute. Case and spaces are ignored. Also accepts series NAME and payment PROVIDER REF. If several objects match, the response has one table, `found`, that lists them.", example: be1aa0c6f2c4}
+        - {name: of, in: query, required: true, schema: {type: string, minLength: 1, maxLength: 300}, description: "Any number that buyers see: of an order (with or without ord_, or its last 12 characters), a ticket, an invoice, or a provider's payment, charge, refund or dispute. Case and spaces are ignored. Also accepts the reference of an order or of an external or box office payment, an exact metadata value, series NAME and payment PROVIDER REF. If several objects match, the response has one table, `found`, that lists them.", example: be1aa0c6f2c4}
       responses:
         '200':
           description: Tables, as in the overview.
@@ -2095,6 +2128,7 @@ paths:
         - {name: locale, in: query, schema: {type: string, maxLength: 35}, description: "For csv, the locale of the spreadsheet program that will open the file.", example: de-DE}
         - {name: from, in: query, schema: {type: string, format: date}, description: The first business day.}
         - {name: to, in: query, schema: {type: string, format: date}, description: 'The last business day, which is included.'}
+        - {name: event, in: query, schema: {type: string}, description: 'Only this event, by slug or ID. Settlement lines belong to no event.'}
       responses:
         '200':
           description: The rows. If the connection is aborted, the export is incomplete.
@@ -2286,6 +2320,7 @@ components:
     RetryAfterMs: {description: Milliseconds to wait., schema: {type: string, pattern: '^[0-9]+$'}}
     SetCookie: {description: The token for browsers., schema: {type: string}}
     Owner: {description: The API address of the node that owns it., schema: {type: string}}
+    Warning: {description: 'A probable mistake in the request, such as an unknown query parameter. Any response may have it.', schema: {type: string}}
     Epoch: {description: The epoch of that ownership., schema: {type: string, pattern: '^[0-9]+$'}}
 
   responses:
@@ -2803,11 +2838,16 @@ components:
         finished_at: {type: string, format: date-time, description: 'From when on nothing of the event is paid for, or may still be.'}
         open: {type: integer, format: int64, description: 'Orders that are paid, or may still be, or whose money is on its way.'}
         refunds: {type: integer, format: int64, description: Refunds that were decided.}
-        sent: {type: integer, format: int64, description: Refunds that were sent or settled by other means.}
+        sent: {type: integer, format: int64, description: Refunds that were sent or settled by other means. Those of the box office are not included.}
         failed: {type: integer, format: int64, description: 'Refunds that a payment provider could not send. They are retried, except the rejected ones.'}
         rejected: {type: integer, format: int64, description: 'The failed refunds that were rejected permanently, and must be paid by other means. Missing: none.'}
         amount: {type: integer, format: int64, description: 'What was decided, in minor units of currency.'}
         amount_sent: {type: integer, format: int64}
+        external: {type: integer, format: int64, description: 'Refunds of external payments that the shop has not reported as sent, including those from before the cancellation. Missing: none.'}
+        amount_external: {type: integer, format: int64, description: The amount that the shop must still pay back.}
+        open_external: {type: integer, format: int64, description: 'The open orders that wait only for the shop. When it equals open, the nodes have nothing left to send.'}
+        box_office: {type: integer, format: int64, description: 'Refunds of box office payments. They are posted, but staff must pay them out. Missing: none.'}
+        amount_box_office: {type: integer, format: int64, description: The amount of those refunds. Their payment is not tracked.}
         currency: {type: string}
 
     Postponement:
@@ -3295,7 +3335,10 @@ components:
             properties:
               id: {$ref: '#/components/schemas/OrderID'}
               number: {$ref: '#/components/schemas/OrderNumber'}
-              found_by: {type: string, enum: [address, number, invoice, payment, seat, name]}
+              found_by: {type: string, enum: [address, number, invoice, payment, reference, metadata, seat, name]}
+              reference: {$ref: '#/components/schemas/Reference'}
+              metadata: {$ref: '#/components/schemas/Metadata'}
+              payment_references: {type: array, description: The references of its external and box office payments., items: {type: string}}
               buyer: {$ref: '#/components/schemas/Contact'}
               event: {$ref: '#/components/schemas/EventID'}
               event_name: {$ref: '#/components/schemas/Name'}
@@ -3305,6 +3348,43 @@ components:
               total: {$ref: '#/components/schemas/Amount'}
               currency: {$ref: '#/components/schemas/Currency'}
               created_at: {$ref: '#/components/schemas/Time'}
+
+    OrderPage:
+      type: object
+      additionalProperties: false
+      required: [orders, has_more]
+      properties:
+        orders: {type: array, maxItems: 100, items: {$ref: '#/components/schemas/ListedOrder'}}
+        has_more: {type: boolean, description: Older orders match too.}
+
+    ListedOrder:
+      type: object
+      description: An `Order` with its creation time, and without its token, mail status and payment URLs.
+      additionalProperties: false
+      required: [id, number, event, hold, state, version, attempt, total, currency, lines, payments, created_at]
+      properties:
+        id: {$ref: '#/components/schemas/OrderID'}
+        number: {$ref: '#/components/schemas/OrderNumber'}
+        created_at: {$ref: '#/components/schemas/Time'}
+        event: {$ref: '#/components/schemas/EventID'}
+        hold: {$ref: '#/components/schemas/HoldID'}
+        state: {$ref: '#/components/schemas/OrderState'}
+        version: {type: integer}
+        attempt: {type: integer}
+        attempts_left: {type: integer, minimum: 0}
+        total: {$ref: '#/components/schemas/Amount'}
+        currency: {$ref: '#/components/schemas/Currency'}
+        lines: {type: array, items: {$ref: '#/components/schemas/Item'}}
+        hold_until: {$ref: '#/components/schemas/Time'}
+        hold_until_in_s: {$ref: '#/components/schemas/Seconds'}
+        paying_until: {$ref: '#/components/schemas/Time'}
+        paying_until_in_s: {$ref: '#/components/schemas/Seconds'}
+        payments: {type: array, items: {$ref: '#/components/schemas/Payment'}}
+        refunds: {type: array, items: {$ref: '#/components/schemas/Refund'}}
+        refunds_until: {$ref: '#/components/schemas/Time'}
+        offer: {$ref: '#/components/schemas/SeatOffer'}
+        reference: {$ref: '#/components/schemas/Reference'}
+        metadata: {$ref: '#/components/schemas/Metadata'}
 
     KnownOrders:
       type: object

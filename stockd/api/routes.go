@@ -66,6 +66,7 @@ func (s *server) orderRoutes() []route {
 		{http.MethodPost, "/v1/holds/{id}/payments", s.orders.PayHold, withKey, buy},
 		{http.MethodPost, "/v1/payment-outcomes", s.orders.ReportOutcome, withKey, buy},
 		{http.MethodGet, "/v1/orders", s.orders.ListOrders, nil, look},
+		{http.MethodGet, "/v1/events/{ev}/orders", s.orders.ListEventOrders, withKey, operate},
 		{http.MethodPatch, "/v1/orders/{id}/buyer", s.orders.CorrectAddress, withKey, buy},
 		{http.MethodGet, "/v1/orders/{id}", s.orders.GetOrder, withOrder, await},
 		{http.MethodPost, "/v1/orders/{id}/cancel", s.orders.CancelOrder, withOrder, buy},

@@ -3,6 +3,7 @@ package command
 import (
 	"context"
 	"fmt"
+	"io"
 	"net/http"
 	"time"
 
@@ -14,7 +15,7 @@ import (
 type eventCancel struct {
 	eventName
 	Reason string        `required:"" help:"Reason for the cancellation, shown to buyers and finance."`
-	Wait   bool          `default:"true" negatable:"" help:"Show progress until the last refund is sent. --no-wait returns immediately."`
+	Wait   bool          `default:"true" negatable:"" help:"Show progress until the nodes have sent the last refund that they can send. --no-wait returns immediately."`
 	Every  time.Duration `default:"1s" help:"Interval between progress checks."`
 	DryRun bool          `help:"Validate and show the result without changing anything."`
 }
@@ -30,6 +31,29 @@ type cancellationView struct {
 	AmountSent int64  `json:"amount_sent"`
 	Currency   string `json:"currency"`
 	FinishedAt string `json:"finished_at"`
+
+	External        int64 `json:"external"`
+	AmountExternal  int64 `json:"amount_external"`
+	OpenExternal    int64 `json:"open_external"`
+	BoxOffice       int64 `json:"box_office"`
+	AmountBoxOffice int64 `json:"amount_box_office"`
+}
+
+// nodesAreDone reports whether the cancellation is complete, or waits only for the shop.
+func (c *cancellationView) nodesAreDone() bool {
+	return c.Failed == 0 && (c.FinishedAt != "" || c.Open > 0 && c.Open == c.OpenExternal)
+}
+
+// printOwed prints the amounts that the shop and the box office must pay back themselves.
+func (c *cancellationView) printOwed(out io.Writer) {
+	if c.External > 0 {
+		fmt.Fprintf(out, "the shop must pay back %s %s in %d refunds, and report each as sent; stockd refund unpaid "+
+			"lists them\n", money.Format(c.AmountExternal, c.Currency), c.Currency, c.External)
+	}
+	if c.BoxOffice > 0 {
+		fmt.Fprintf(out, "the box office must pay back %s %s in %d refunds; the till report lists them\n",
+			money.Format(c.AmountBoxOffice, c.Currency), c.Currency, c.BoxOffice)
+	}
 }
 
 func (c *cancellationView) String() string {
@@ -73,22 +97,25 @@ func (e *eventCancel) Run(ctx context.Context, con console) error {
 		fmt.Fprintf(con.out, "%s would be cancelled, and %s %s would go back\n", e.Event,
 			money.Format(view.Amount, view.Currency), view.Currency)
 	default:
-		fmt.Fprintf(con.out, "%s is cancelled: holds and payments are refused, tickets void, and everybody gets their "+
-			"money back\n", e.Event)
+		fmt.Fprintf(con.out, "%s is cancelled: holds and payments are refused, tickets void, and a refund is decided "+
+			"for each paid order\n", e.Event)
 	}
 	if con.printNotes(nil, e.DryRun); e.DryRun {
 		return nil
 	}
 	tick := time.NewTicker(e.Every)
 	defer tick.Stop()
+	defer view.printOwed(con.out)
 	last := ""
 	for {
 		if text := view.String(); text != last {
 			fmt.Fprintln(con.out, text)
 			last = text
 		}
-		if view.FinishedAt != "" && view.Failed == 0 {
-			fmt.Fprintln(con.out, "everything has gone back")
+		if view.nodesAreDone() {
+			if view.External+view.BoxOffice == 0 {
+				fmt.Fprintln(con.out, "everything has gone back")
+			}
 			return nil
 		}
 		if !e.Wait {

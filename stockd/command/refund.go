@@ -21,7 +21,7 @@ import (
 type refundCommand struct {
 	List   refundListCommand   `cmd:"" help:"List unassigned refunds that were made directly at the payment provider."`
 	Assign refundAssignCommand `cmd:"" help:"Assign a refund made at the provider to tickets of its order, or to a reason."`
-	Unpaid refundUnpaidCommand `cmd:"" help:"List the refunds that the provider has rejected or failed to send."`
+	Unpaid refundUnpaidCommand `cmd:"" help:"List the refunds that the provider has rejected or failed to send, and those that a shop owes for external payments."`
 	Paid   refundPaidCommand   `cmd:"" help:"Record that an unpaid refund was paid by other means."`
 }
 

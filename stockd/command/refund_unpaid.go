@@ -29,6 +29,8 @@ type unpaidRefund struct {
 	Status   string    `json:"status"`
 	Error    string    `json:"error"`
 	At       time.Time `json:"at"`
+	Provider string    `json:"provider"`
+	Payment  string    `json:"payment_reference"`
 }
 
 // Run lists the unpaid refunds, oldest first.
@@ -41,23 +43,34 @@ func (r *refundUnpaidCommand) Run(ctx context.Context, con console) error {
 		list := make([]unpaidRefund, len(rows))
 		for i, x := range rows {
 			list[i] = unpaidRefund{"ref_" + x.ID.String(), "ord_" + x.OrderID.String(), x.Slug, x.Due, x.Currency,
-				x.Status, x.Error, x.At.UTC()}
+				x.Status, x.Error, x.At.UTC(), x.Provider, x.ProviderRef}
 		}
 		if r.JSON {
 			return con.json(list)
 		}
 		if len(list) == 0 {
-			fmt.Fprintln(con.out, "none: no refund is rejected, failed or given up")
+			fmt.Fprintln(con.out, "none: no refund is rejected, failed, given up or owed by a shop")
 			return nil
 		}
-		w := tabwriter.NewWriter(con.out, 0, 0, 2, ' ', 0)
-		fmt.Fprintln(w, "REFUND\tDUE\tSTATUS\tEVENT\tORDER\tLAST ERROR")
-		for _, x := range list {
-			fmt.Fprintf(w, "%s\t%s %s\t%s\t%s\t%s\t%s\n", x.Refund, money.Format(x.Due, x.Currency), x.Currency,
-				x.Status, x.Event, x.Order, orDash(x.Error))
-		}
-		return w.Flush()
+		return printUnpaid(con, list)
 	})
+}
+
+func printUnpaid(con console, list []unpaidRefund) error {
+	w, external := tabwriter.NewWriter(con.out, 0, 0, 2, ' ', 0), 0
+	fmt.Fprintln(w, "REFUND\tDUE\tSTATUS\tEVENT\tORDER\tPAYMENT\tLAST ERROR")
+	for _, x := range list {
+		fmt.Fprintf(w, "%s\t%s %s\t%s\t%s\t%s\t%s %q\t%s\n", x.Refund, money.Format(x.Due, x.Currency), x.Currency,
+			x.Status, x.Event, x.Order, x.Provider, x.Payment, orDash(x.Error))
+		if x.Status == "external" {
+			external++
+		}
+	}
+	if external > 0 {
+		fmt.Fprintf(w, "%d external refunds are owed by the shop: it sends them at its provider, and reports each with "+
+			"POST /v1/payment-outcomes\n", external)
+	}
+	return w.Flush()
 }
 
 type refundPaidCommand struct {

@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/user"
 	"path/filepath"
+	"slices"
 	"strings"
 	"text/tabwriter"
 	"time"
@@ -29,14 +30,13 @@ type settlementCommand struct {
 type settlementImport struct {
 	ledgerFlags
 	File     string `arg:"" type:"path" help:"A CSV or xlsx file: an itemised Stripe report, or a table with the columns in docs/finance/settlements.md."`
-	Provider string `enum:"${providers}," default:"" help:"The file's provider: ${providers}. Default: detected from the report's format, otherwise sandbox if no other provider is in use."`
+	Provider string `help:"The file's provider: ${providers}, or an external provider that is configured or has payments. Default: detected from the report's format, otherwise sandbox if no other provider is in use."`
 	TimeZone string `placeholder:"ZONE" help:"Time zone of a Stripe report whose times are not in UTC, such as Europe/Berlin."`
 }
 
 // Run imports the settlement file and prints its totals.
 func (s *settlementImport) Run(ctx context.Context, con console) error {
 	f := finance.SettlementFile{Name: filepath.Base(s.File), Provider: s.Provider, By: currentUser(),
-		Providers:         config.ProviderNames(),
 		SettlementOptions: finance.SettlementOptions{Now: time.Now(), Formats: config.Settlement()}}
 	if s.TimeZone != "" {
 		zone, err := time.LoadLocation(s.TimeZone)
@@ -59,10 +59,14 @@ func (s *settlementImport) Run(ctx context.Context, con console) error {
 	if err != nil {
 		return failure.ByMisuse(err)
 	}
-	if f.OtherProviders = c.Paid(); f.OtherProviders {
+	f.OtherProviders = c.Paid() || len(c.ExternalProviders) > 0
+	if c.Paid() {
 		f.Cluster = c.WithDefaults("").Cluster
 	}
 	return s.with(ctx, func(db *ledger.DB) error {
+		if f.Providers, err = s.knownProviders(ctx, db, c.ExternalProviders); err != nil {
+			return err
+		}
 		done, err := finance.New(db).ImportSettlement(ctx, f)
 		if errors.Is(err, finance.ErrSettlementProvider) {
 			return failure.ByMisuse(err)
@@ -90,6 +94,26 @@ func (s *settlementImport) Run(ctx context.Context, con console) error {
 		fmt.Fprintln(con.out, "stockd reconcile compares them with the ledger")
 		return nil
 	})
+}
+
+// knownProviders returns the built-in providers, the configured external ones and those in the ledger. It fails if
+// --provider is none of them, because a mistyped name would open a clearing account.
+func (s *settlementImport) knownProviders(ctx context.Context, db *ledger.DB, external []string) ([]string, error) {
+	used, err := db.SettlementProviders(ctx)
+	if err != nil {
+		return nil, err
+	}
+	known := config.ProviderNames()
+	for _, name := range slices.Concat(external, used) {
+		if !slices.Contains(known, name) {
+			known = append(known, name)
+		}
+	}
+	if s.Provider != "" && !slices.Contains(known, s.Provider) {
+		return nil, failure.ByMisuse(fmt.Errorf("--provider %q must be one of %s; for an external provider without "+
+			"payments, pass the --config that lists it in external_providers", s.Provider, strings.Join(known, ", ")))
+	}
+	return known, nil
 }
 
 type settlementList struct {

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"net/http"
 	"reflect"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -43,6 +44,16 @@ func WriteJSON(w http.ResponseWriter, status int, body any) error {
 
 // MarkReplayed marks the response as the replay of an earlier request with the same idempotency key.
 func MarkReplayed(w http.ResponseWriter) { w.Header().Set("Idempotency-Replayed", "true") }
+
+// WarningHeader is the response header that reports a probable mistake in a request that is served anyway.
+const WarningHeader = "X-Stockd-Warning"
+
+// Warn adds a warning to the response, unless it already has it. The message must be printable ASCII.
+func Warn(w http.ResponseWriter, message string) {
+	if h := w.Header(); !slices.Contains(h[WarningHeader], message) {
+		h.Add(WarningHeader, message)
+	}
+}
 
 // EntityTag returns a strong ETag for body.
 func EntityTag(body []byte) string {

@@ -33,6 +33,12 @@ type Node interface {
 	FreePlaces(ctx context.Context, allocation int16, event stock.EventID) ([]ledger.FreePlaces, error)
 }
 
+// annotationSearcher has the optional methods of Node that find orders by a shop's own data.
+type annotationSearcher interface {
+	SearchReference(ctx context.Context, reference string, events []int32, most int32) ([]uuid.UUID, error)
+	SearchMetadata(ctx context.Context, value string, events []int32, most int32) ([]uuid.UUID, error)
+}
+
 // Orders lists the methods of order.Service that this package calls.
 type Orders interface {
 	Invite(ctx context.Context, list *ledger.GuestList, open []order.OpenRequest, person string) error

@@ -43,6 +43,8 @@ type foundOrderDoc struct {
 	Places    []string      `json:"places"`
 	Buyer     rest.BuyerDoc `json:"buyer"`
 	FoundBy   string        `json:"found_by"`
+	order.Annotations
+	PaymentReferences []string `json:"payment_references,omitempty"`
 }
 
 // FoundDoc is the response to an order search.
@@ -51,10 +53,12 @@ type FoundDoc struct {
 	More   bool            `json:"more"`
 }
 
-// search is one order search. Its text is tried as an e-mail address, order number, invoice, payment, seat and name.
+// search is one order search. Its text is tried as an e-mail address, order number, invoice, payment, reference,
+// metadata value, seat and name.
 type search struct {
 	*Server
-	text       string
+	text       string        // normalized
+	verbatim   string        // only trimmed, because references are stored exactly as sent
 	events     []int32       // events whose orders are searched
 	seatEvents []*rest.Event // events whose seats are searched
 }
@@ -93,10 +97,11 @@ func (s *Server) FindOrders(w http.ResponseWriter, r *http.Request) error {
 }
 
 func (s *Server) newSearch(key rest.Key, body SearchBody) (*search, error) {
-	q := &search{Server: s, text: contact.Clean(string(body.Text))}
+	q := &search{Server: s, text: contact.Clean(string(body.Text)),
+		verbatim: strings.TrimSpace(string(body.Text))}
 	if q.text == "" || rest.Text(q.text).Length() > searchTextMax {
 		return nil, problem.InvalidField("/text",
-			"Write an e-mail address, a name, an order number, a seat or a payment, in "+
+			"Write an e-mail address, a name, an order number, a seat, a payment or a reference, in "+
 				strconv.Itoa(searchTextMax)+" characters at most.")
 	}
 	if body.Event != "" {
@@ -124,7 +129,7 @@ func (q *search) run(ctx context.Context) (doc FoundDoc, err error) {
 		name string
 		find func(context.Context) ([]uuid.UUID, error)
 	}{{"address", q.byAddress}, {"number", q.byNumber}, {"invoice", q.byInvoice}, {"payment", q.byPayment},
-		{"seat", q.bySeat}, {"name", q.byName}} {
+		{"reference", q.byReference}, {"metadata", q.byMetadata}, {"seat", q.bySeat}, {"name", q.byName}} {
 		ids, err := way.find(ctx)
 		if err != nil {
 			return doc, err
@@ -142,7 +147,8 @@ func (q *search) run(ctx context.Context) (doc FoundDoc, err error) {
 		ev, about := q.SummarizeEvent(o.Event)
 		one := foundOrderDoc{ID: rest.PrefixOrder + o.ID.String(), Number: rest.OrderNumber(o.ID), EventSummary: about,
 			State: order.State(o.State).String(), Total: o.Total, Currency: o.Currency, CreatedAt: rest.FormatTime(o.CreatedAt),
-			Places: []string{}, FoundBy: by[o.ID]}
+			Places: []string{}, FoundBy: by[o.ID], PaymentReferences: o.PaymentReferences,
+			Annotations: order.Annotations{Reference: o.Reference, Metadata: o.Metadata.RawMessage}}
 		for _, seat := range o.Seats {
 			one.Places = append(one.Places, ev.SeatLabel(stock.SeatID(seat)))
 		}
@@ -202,9 +208,30 @@ func (q *search) byInvoice(ctx context.Context) ([]uuid.UUID, error) {
 }
 
 func (q *search) byPayment(ctx context.Context) ([]uuid.UUID, error) {
-	found, err := q.Node.SearchPayment(ctx, q.text, q.events, FoundMax+1)
-	if err != nil || len(found) > 0 || q.number() == q.text {
-		return found, err
+	return q.byExactText(ctx, q.Node.SearchPayment)
+}
+
+func (q *search) byReference(ctx context.Context) ([]uuid.UUID, error) {
+	if l, ok := q.Node.(annotationSearcher); ok {
+		return q.byExactText(ctx, l.SearchReference)
 	}
-	return q.Node.SearchPayment(ctx, q.number(), q.events, FoundMax+1)
+	return nil, nil
+}
+
+func (q *search) byMetadata(ctx context.Context) ([]uuid.UUID, error) {
+	if l, ok := q.Node.(annotationSearcher); ok {
+		return q.byExactText(ctx, l.SearchMetadata)
+	}
+	return nil, nil
+}
+
+// byExactText returns the matches of the first spelling that has any: as typed, normalized, or without a prefix.
+func (q *search) byExactText(ctx context.Context,
+	find func(context.Context, string, []int32, int32) ([]uuid.UUID, error)) ([]uuid.UUID, error) {
+	for _, text := range slices.Compact([]string{q.verbatim, q.text, cmp.Or(q.number(), q.text)}) {
+		if found, err := find(ctx, text, q.events, FoundMax+1); err != nil || len(found) > 0 {
+			return found, err
+		}
+	}
+	return nil, nil
 }

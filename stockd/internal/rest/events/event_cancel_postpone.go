@@ -39,6 +39,13 @@ type CancellationDoc struct {
 	Amount     int64  `json:"amount"`
 	AmountSent int64  `json:"amount_sent"`
 	Currency   string `json:"currency"`
+
+	// These fields count the refunds that the shop and the box office must pay themselves.
+	External        int64 `json:"external,omitempty"`
+	AmountExternal  int64 `json:"amount_external,omitempty"`
+	OpenExternal    int64 `json:"open_external,omitempty"`
+	BoxOffice       int64 `json:"box_office,omitempty"`
+	AmountBoxOffice int64 `json:"amount_box_office,omitempty"`
 }
 
 // endProblem returns an IllegalTransition problem if err means that the event is already cancelled, or that its revenue
@@ -116,6 +123,8 @@ func (s *Server) cancellation(r *http.Request, ev *rest.Event) (CancellationDoc,
 		Open:    m.Open,
 		Refunds: m.Refunds, Sent: m.Sent, Rejected: m.Rejected,
 		Failed: m.Failed, Amount: m.Amount, AmountSent: m.AmountSent, Currency: m.Currency,
+		External: m.External, AmountExternal: m.AmountExternal, OpenExternal: m.OpenExternal,
+		BoxOffice: m.BoxOffice, AmountBoxOffice: m.AmountBoxOffice,
 	}
 	if m.FinishedAt.Valid {
 		doc.FinishedAt = rest.FormatTime(m.FinishedAt.Time)

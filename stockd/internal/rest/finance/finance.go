@@ -11,21 +11,21 @@ import (
 	"ticketrush/stockd/internal/rest/problem"
 )
 
-// requireFinanceKey requires an API key with the finance scope, and returns the reports that the key may read.
-func (s *Server) requireFinanceKey(r *http.Request) (*Reports, error) {
+// requireFinanceKey requires an API key with the finance scope, and returns it with the reports that it may read.
+func (s *Server) requireFinanceKey(r *http.Request) (*Reports, rest.Key, error) {
 	key, err := s.RequireKey(r, rest.ScopeFinance)
 	if err != nil {
-		return nil, err
+		return nil, key, err
 	}
 	if s.Reports == nil {
-		return nil, problem.New(problem.NotFound, "This node does not serve financial reports.")
+		return nil, key, problem.New(problem.NotFound, "This node does not serve financial reports.")
 	}
-	return s.Reports.forOrganiser(key.Organiser), nil
+	return s.Reports.forOrganiser(key.Organiser), key, nil
 }
 
 // GetOverview handles GET /admin/finance/overview.
 func (s *Server) GetOverview(w http.ResponseWriter, r *http.Request) error {
-	reports, err := s.requireFinanceKey(r)
+	reports, _, err := s.requireFinanceKey(r)
 	if err != nil {
 		return err
 	}
@@ -38,7 +38,7 @@ func (s *Server) GetOverview(w http.ResponseWriter, r *http.Request) error {
 
 // GetDetail handles GET /admin/finance/detail.
 func (s *Server) GetDetail(w http.ResponseWriter, r *http.Request) error {
-	reports, err := s.requireFinanceKey(r)
+	reports, _, err := s.requireFinanceKey(r)
 	if err != nil {
 		return err
 	}
@@ -46,7 +46,7 @@ func (s *Server) GetDetail(w http.ResponseWriter, r *http.Request) error {
 	detail, err := reports.ReadDetail(r.Context(), of)
 	if errors.Is(err, finance.ErrNoDetail) {
 		return problem.New(problem.NotFound,
-			"No order, ticket, payment or invoice has this number.").WithCause(err)
+			"No order, ticket, payment or invoice has this number or reference.").WithCause(err)
 	}
 	if err != nil {
 		return err
@@ -56,7 +56,7 @@ func (s *Server) GetDetail(w http.ResponseWriter, r *http.Request) error {
 
 // Export handles GET /admin/finance/exports/{kind}.
 func (s *Server) Export(w http.ResponseWriter, r *http.Request) error {
-	reports, err := s.requireFinanceKey(r)
+	reports, key, err := s.requireFinanceKey(r)
 	if err != nil {
 		return err
 	}
@@ -69,7 +69,15 @@ func (s *Server) Export(w http.ResponseWriter, r *http.Request) error {
 			}
 		}
 	}
-	out := rest.NewDownload(w, of.Kind, of.Format)
+	file := of.Kind
+	if name := q.Get("event"); name != "" {
+		ev, ok := s.EventByName(name)
+		if !ok || !key.CoversEvent(ev) {
+			return problem.InvalidField("event", "The API key has no such event. Name its slug or id, or leave it out.")
+		}
+		of.Event, file = ev.Number, file+"-"+ev.Slug
+	}
+	out := rest.NewDownload(w, file, of.Format)
 	_, err = reports.Export(r.Context(), of, out)
 	switch {
 	case err != nil && out.Started():

@@ -42,6 +42,10 @@ type knownDoc struct {
 // ListOrders handles GET /v1/orders. It lists the orders and transferred tickets for which the request has token
 // cookies.
 func (s *Server) ListOrders(w http.ResponseWriter, r *http.Request) error {
+	if _, hasKey := rest.BearerToken(r); hasKey {
+		rest.Warn(w, "GET /v1/orders reads only a browser's cookies, and ignores the API key. "+
+			"Use GET /v1/events/{ev}/orders.")
+	}
 	orders, err := s.idsFromCookies(r, order.PurposeOrder, "order_")
 	if err != nil {
 		return err
