@@ -110,8 +110,9 @@ SELECT m.id, m.reason, m.actor, m.begun_at, m.finished_at, e.currency, o.open, o
                     count(*) FILTER (WHERE y.status = 'desk')::bigint AS box_office,
                     coalesce(sum(f.amount) FILTER (WHERE y.status = 'desk'), 0)::bigint AS amount_box_office,
                     count(*) FILTER (WHERE y.status = 'external')::bigint AS external,
-                    coalesce(sum(ledger.refund_due(f.id)) FILTER (WHERE y.status = 'external'), 0)::bigint
-                        AS amount_external
+                    coalesce(sum(CASE WHEN EXISTS (SELECT 1 FROM ledger.disputes d WHERE d.order_id = x.id)
+                                      THEN ledger.refund_due(f.id) ELSE f.amount - f.elsewhere END)
+                        FILTER (WHERE y.status = 'external'), 0)::bigint AS amount_external
                   FROM ledger.orders x JOIN ledger.refunds f ON f.order_id = x.id,
                        LATERAL (SELECT CASE WHEN p.external AND f.state <> 'sent' THEN 'external'
                                             WHEN f.mass IS DISTINCT FROM m.id THEN 'earlier'
