@@ -74,6 +74,7 @@ bench: postgres build ## Compare whole purchases and holds with other designs, t
 	$(GO) build -o bin/bench ./test/bench/cmd
 	bin/bench -purchases 2500 -rounds 5 -connections 64,256 $(BENCH_FLAGS)
 	redis=$$(scripts/need-redis.sh) && bin/bench -redis-server "$$redis" $(BENCH_FLAGS)
+	bin/bench -feed $(BENCH_FLAGS)
 	bin/bench -mails 10000
 	bin/bench -growth
 	scripts/bench.sh

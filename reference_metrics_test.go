@@ -27,6 +27,7 @@ var metricSections = []struct {
 	{"Node: waiting rooms", []string{"stockd/rooms"}},
 	{"Node: orders and payments", []string{"stockd/order"}},
 	{"Node: mail", []string{"stockd/mail"}},
+	{"Node: feed and webhooks", []string{"stockd/internal/feed"}},
 }
 
 const metricsIntro = `# Metrics

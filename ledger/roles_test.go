@@ -252,6 +252,12 @@ disputes               ----     RIU-     R---     R---     R---
 event_changes          RI--     R---     R---     R---     R---
 event_pictures         RIu-     R---     R---     R---     R---
 events                 RIu-     R-u-     R---     R---     R---
+feed                   ----     RI-D     R---     R---     R---
+feed_retries           ----     RIUD     R---     R---     R---
+feed_sold_out          ----     RI-D     R---     R---     R---
+feed_staged            -I--     RI-D     R---     R---     R---
+feed_state             R---     R-U-     R---     R---     R---
+feed_webhooks          ----     RIUD     R---     R---     R---
 flush_batches          RI--     R---     R---     R---     R---
 flush_conflicts        RI--     R---     R---     R---     R---
 former_terms           R---     R---     R---     R---     R---

@@ -160,3 +160,8 @@ DELETE FROM ledger.mails WHERE order_id = sqlc.arg(order_id);
 DELETE FROM ledger.mails WHERE id = ANY (ARRAY(
     SELECT x.id FROM ledger.mails x WHERE x.queued_at <= sqlc.arg(before)::timestamptz
      ORDER BY x.queued_at LIMIT sqlc.arg(count) FOR UPDATE SKIP LOCKED));
+
+-- Deletes the progress of a webhook, with its retries.
+-- name: WebhookForget :execrows
+-- @sqlc-vet-disable no-delete
+DELETE FROM ledger.feed_webhooks WHERE name = @name;

@@ -490,3 +490,17 @@ func (q *Queries) TicketsOfOwner(ctx context.Context, owner string) ([]uuid.UUID
 	}
 	return items, nil
 }
+
+const WebhookForget = `-- name: WebhookForget :execrows
+DELETE FROM ledger.feed_webhooks WHERE name = $1
+`
+
+// Deletes the progress of a webhook, with its retries.
+// @sqlc-vet-disable no-delete
+func (q *Queries) WebhookForget(ctx context.Context, name string) (int64, error) {
+	result, err := q.db.ExecContext(ctx, WebhookForget, name)
+	if err != nil {
+		return 0, err
+	}
+	return result.RowsAffected()
+}

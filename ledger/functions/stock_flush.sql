@@ -702,6 +702,10 @@ BEGIN
                             WHERE l.order_id = o_order[t.op] AND s.state <> ledger.seat_state('sold'));
     END IF;
 
+    IF n_expire + n_sell + n_refund + p_n[ledger.kind('allot')] > 0 THEN
+        PERFORM ledger.feed_stage_flush(v_out, o_kind, o_event, o_hold, p_now);
+    END IF;
+
     -- Open orders on active holds.
     IF n_order > 0 THEN
         INSERT INTO ledger.order_events(order_id, ver, from_state, to_state, event, at)

@@ -272,6 +272,7 @@ BEGIN
          WHERE s.order_id = h.order_id AND s.hold = h.id AND s.seat = q.seat);
     PERFORM ledger.wide_give_back(h);
     UPDATE ledger.holds SET state = ledger.hold_state('ended'), decided_at = p_now WHERE id = p_id;
+    IF p_expire THEN PERFORM ledger.feed_stage_expiry(h.event, p_id, p_now); END IF;
     RETURN 0;
 END $$;
 

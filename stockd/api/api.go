@@ -16,6 +16,7 @@ import (
 	"ticketrush/pass/account"
 	"ticketrush/stockd/api/shed"
 	"ticketrush/stockd/contact"
+	"ticketrush/stockd/internal/feed"
 	"ticketrush/stockd/mail"
 	"ticketrush/stockd/order"
 )
@@ -63,6 +64,8 @@ type Config struct {
 	Admin http.Handler
 	// Finance provides the data of the finance page. If it is nil, the finance endpoints return an error.
 	Finance *finance.Service
+	// Feed provides the feed of changes. If it is nil, the API reports that the feed is disabled.
+	Feed *feed.Service
 	// Mail is the mail outbox. If it is nil, this node sends no mail.
 	Mail *mail.Outbox
 	// MailFrom is the sender of mails, and the organizer in calendar entries. It is zero without mail.

@@ -105,6 +105,7 @@ DELETE /v1/keys/{name}                             401    401   401    yes yes  
 GET    /v1/events/{ev}/gate-bundle                 401    401   401    yes yes       403        403     403  yes  403     yes  403   401   401
 GET    /v1/events/{ev}/revocations                 401    401   401    yes yes       403        403     403  yes  403     yes  403   401   401
 POST   /v1/events/{ev}/checkins                    401    401   401    yes yes       403        403     403  yes  403     yes  403   401   401
+GET    /v1/feed                                    401    401   401    yes yes       yes        403     yes  403  403     yes  yes   401   401
 POST   /v1/webhooks/{provider}                     401    401   401    401 401       401        401     401  401  401     401  401   401   401
 GET    /v1/openapi.yaml                            yes    yes   yes    yes yes       yes        yes     yes  yes  yes     yes  yes   yes   yes
 GET    /healthz                                    yes    yes   yes    yes yes       yes        yes     yes  yes  yes     yes  yes   yes   yes
@@ -169,7 +170,7 @@ func (c *cluster) onLedger(do func(db *ledger.DB) error) {
 // nothing; authorization is checked before validation.
 func TestPermissionMatrix(t *testing.T) {
 	t.Parallel()
-	c := newCluster(t, 1)
+	c := newCluster(t, 1, "STOCKD_FEED=true")
 	never := time.Time{}
 	as := map[string][]option{
 		"nobody": nil, "pass": {c.visitor(1)},

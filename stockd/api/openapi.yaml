@@ -30,6 +30,7 @@ tags:
   - {name: availability, description: Free seats and units.}
   - {name: holds, description: Reservations with a deadline.}
   - {name: orders, description: 'From a hold to tickets: pending_payment, paying, paid, issued.'}
+  - {name: feed, description: 'Changes to holds, orders, refunds and stock, in order.'}
   - {name: tickets, description: "Issued tickets: names, transfers and printing."}
   - {name: gates, description: 'Checking tickets at the door. API keys with the scope gate.'}
   - {name: operation, description: Health checks and administration.}
@@ -1818,6 +1819,46 @@ paths:
         '404': {$ref: '#/components/responses/NotFound'}
         default: {$ref: '#/components/responses/Refused'}
 
+  /v1/feed:
+    get:
+      operationId: readFeed
+      tags: [feed]
+      summary: Read the changes to holds, orders, refunds and stock.
+      description: |
+        Returns entries in order. A reader that continues with `next` gets each entry once, from any node. An organiser's key gets only the entries of
+        that organiser's events. Webhooks deliver the same entries, one per request.
+      security: [{apiKey: [sell]}]
+      parameters:
+        - {name: after, in: query, description: "`next` of the previous page, `cursor` of an entry, or `now`. Omit it to start at the oldest retained entry.", schema: {type: string, minLength: 1, maxLength: 64}}
+        - {name: event, in: query, description: Only the entries of the event with this ID or slug., schema: {type: string}}
+        - {name: type, in: query, description: "Only these types, separated by commas. `order.*` selects a group.", schema: {type: string}}
+        - {name: limit, in: query, description: The most entries on the page. The default is 100., schema: {type: integer, minimum: 1, maximum: 1000}}
+        - {name: wait_s, in: query, description: "If there is no entry, wait this long for one. The headers are sent before the wait.", schema: {type: integer, minimum: 0, maximum: 20}}
+      responses:
+        '200':
+          description: A page of the feed.
+          content:
+            application/json:
+              schema:
+                type: object
+                additionalProperties: false
+                required: [entries, next, more]
+                properties:
+                  entries: {type: array, items: {$ref: '#/components/schemas/FeedEntry'}}
+                  next: {type: string, description: The value of after for the next request. Store it even if the page is empty.}
+                  more: {type: boolean, description: "The feed continues after next. With a filter, the page may be empty nevertheless."}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '409':
+          description: feed-disabled.
+          content: {application/problem+json: {schema: {$ref: '#/components/schemas/Problem'}}}
+        '410':
+          description: 'cursor-expired: later entries have been deleted; feed-reset: the ledger was restored or has lost commits.'
+          content: {application/problem+json: {schema: {$ref: '#/components/schemas/Problem'}}}
+        '422': {$ref: '#/components/responses/Unprocessable'}
+        default: {$ref: '#/components/responses/Refused'}
+
   /v1/events/{ev}/revocations:
     parameters:
       - $ref: '#/components/parameters/EventPath'
@@ -3260,6 +3301,51 @@ components:
 
     OrderState: {type: string, enum: [pending_payment, paying, paid, issued, expired, cancelled, refunding, refunded, disputed, stuck]}
 
+    FeedEntry:
+      type: object
+      description: One change. It is also the body of a webhook request.
+      additionalProperties: false
+      required: [id, type, timestamp, sequence, cursor, data]
+      properties:
+        id: {type: string, description: Identifies the entry in the feed and in every delivery., pattern: '^msg_[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$'}
+        type:
+          type: string
+          description: Ignore types that you do not know.
+          enum: [hold.expired, order.pending_payment, order.paying, order.paid, order.issued, order.expired, order.cancelled, order.refunding, order.refunded,
+            order.disputed, order.stuck, order.seats_offered, refund.decided, refund.sent, refund.failed, area.sold_out, area.restocked, event.sold_out, event.restocked]
+        timestamp: {$ref: '#/components/schemas/Time'}
+        sequence: {type: integer, minimum: 1, description: Increases by one with each entry of the unfiltered feed.}
+        cursor: {type: string, description: The value of after that continues after this entry.}
+        data:
+          type: object
+          additionalProperties: false
+          required: [event, event_slug]
+          properties:
+            event: {$ref: '#/components/schemas/EventID'}
+            event_slug: {type: string}
+            area: {type: string, description: The ID of the area that is sold out or restocked.}
+            hold: {$ref: '#/components/schemas/HoldID'}
+            order: {$ref: '#/components/schemas/OrderID'}
+            reference: {$ref: '#/components/schemas/Reference'}
+            metadata: {$ref: '#/components/schemas/Metadata'}
+            version: {type: integer, minimum: 1, description: Increases with each change of the order's state.}
+            previous_state: {$ref: '#/components/schemas/OrderState'}
+            total: {$ref: '#/components/schemas/Amount'}
+            currency: {type: string}
+            refund: {type: string, description: The refund's ID.}
+            owed: {type: boolean, description: "The shop must send this refund: its payment is external, and it is not reported as sent by now."}
+            amount: {$ref: '#/components/schemas/Amount'}
+            payment:
+              type: object
+              description: The refund's payment, or that of the order's attempt.
+              additionalProperties: false
+              required: [id, provider, external]
+              properties:
+                id: {$ref: '#/components/schemas/PaymentID'}
+                provider: {type: string}
+                external: {type: boolean, description: "The shop takes this payment, and sends its refunds."}
+                reference: {$ref: '#/components/schemas/PaymentReference'}
+
     CancelOrder:
       type: object
       additionalProperties: false
@@ -3703,9 +3789,12 @@ components:
         - /problems/reference-taken
         - /problems/outcome-conflict
         - /problems/upgrade-pending
+        - /problems/feed-disabled
         - /problems/key-in-flight
         - /problems/hold-expired
         - /problems/access-ended
+        - /problems/cursor-expired
+        - /problems/feed-reset
         - /problems/stale-version
         - /problems/too-large
         - /problems/unsupported-media-type

@@ -80,6 +80,7 @@ func (s *server) orderRoutes() []route {
 		{http.MethodPost, "/v1/orders/{id}/mails", s.orders.MailOrder, withOrder, buy},
 		{http.MethodPost, "/v1/events/{ev}/lost-tickets", s.orders.MailLostTickets, nil, hold},
 		{http.MethodPost, "/v1/order-links", s.orders.OpenOrderLink, withLink, buy},
+		{http.MethodGet, "/v1/feed", s.feed.ReadFeed, withKey, follow},
 		{http.MethodPost, "/v1/webhooks/{provider}", s.orders.ReceiveWebhook, withSignature, buy},
 	}
 }

@@ -13,6 +13,7 @@ import (
 	"ticketrush/stockd/internal/rest/admin"
 	"ticketrush/stockd/internal/rest/boxoffice"
 	"ticketrush/stockd/internal/rest/events"
+	"ticketrush/stockd/internal/rest/feed"
 	restfinance "ticketrush/stockd/internal/rest/finance"
 	"ticketrush/stockd/internal/rest/holds"
 	"ticketrush/stockd/internal/rest/orders"
@@ -28,6 +29,7 @@ type server struct {
 	admin     *admin.Server
 	boxoffice *boxoffice.Server
 	events    *events.Server
+	feed      *feed.Server
 	finance   *restfinance.Server
 	holds     *holds.Server
 	orders    *orders.Server
@@ -97,6 +99,7 @@ func (s *server) addResources(cfg Config) {
 	s.tickets = newTickets(s.Shared, cfg)
 	s.boxoffice = boxoffice.New(s.Shared, boxoffice.Config{Node: cfg.Node, Orders: cfg.Orders, Contacts: cfg.Contacts,
 		Placer: s.holds.Placer()})
+	s.feed = feed.New(s.Shared, cfg.Feed)
 	s.finance = restfinance.New(s.Shared, cfg.Finance)
 }
 

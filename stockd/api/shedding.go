@@ -23,6 +23,7 @@ type policy struct {
 	streaming bool // has no overall deadline, only the timeout per write
 	dryRun    bool // the handler supports dry_run
 	awaits    bool // reads an order whose tickets may be about to be issued, and supports long polls
+	follows   bool // supports long polls, and reads no order
 }
 
 var (
@@ -31,6 +32,7 @@ var (
 	hold    = policy{class: shed.Hold}
 	look    = policy{class: shed.Look, read: true}
 	await   = policy{class: shed.Look, read: true, awaits: true}
+	follow  = policy{class: shed.Look, read: true, follows: true}
 	buy     = policy{class: shed.Buy}
 	operate = policy{class: shed.Operate}
 	export  = policy{class: shed.Operate, streaming: true}
@@ -79,7 +81,7 @@ func (s *server) serveWithSlot(rt route, w *recorder, r *http.Request, arrived t
 	}
 	ctx, cancel := rest.DetachContext(r.Context())
 	defer cancel()
-	if rt.awaits && rest.IsLongPoll(r) { // an abandoned long poll must not keep its place among the waiters
+	if (rt.awaits || rt.follows) && rest.IsLongPoll(r) { // an abandoned long poll must not keep waiting
 		defer context.AfterFunc(r.Context(), cancel)()
 	}
 	return rt.serve(w, r.WithContext(node.Arrived(ctx, arrived)))

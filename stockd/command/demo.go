@@ -131,7 +131,9 @@ func (c *demoCommand) options(con console) (demo.Options, error) {
 		Caddy: findExecutable(c.Caddy, filepath.Join(here, "caddy"), "bin/caddy"),
 		Caddyfile: findCaddyfile(c.Caddyfile, "Caddyfile", filepath.Join(here, "Caddyfile"),
 			filepath.Join(here, "..", "Caddyfile")),
-		NodeSettings: func(int) map[string]string { return map[string]string{"external_providers": `["shop"]`} },
+		NodeSettings: func(int) map[string]string {
+			return map[string]string{"external_providers": `["shop"]`, "feed": "true"}
+		},
 		Ports: demo.Ports{
 			HTTP: c.HTTPPort, HTTPS: c.HTTPSPort, Site: c.SitePort, API: run(c.APIPort), Gossip: run(c.GossipPort),
 			Internal: run(c.InternalPort),

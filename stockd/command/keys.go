@@ -25,6 +25,7 @@ type keysCommand struct {
 	Internal keysInternal `cmd:"" help:"Create the key of the internal listener (internal_key_file)."`
 	Edge     keysEdge     `cmd:"" help:"Derive the edges' key from the internal key. It grants access only to routes and waiting rooms."`
 	Gossip   keysGossip   `cmd:"" help:"Create the gossip encryption key (gossip_key_file)."`
+	Webhook  keysWebhook  `cmd:"" help:"Create a secret that signs a webhook's requests (webhook_secrets_file)."`
 
 	Authority   keysAuthority   `cmd:"" help:"Create a certificate authority for TLS to the nodes, and its certificate FILE.crt."`
 	Certificate keysCertificate `cmd:"" help:"Issue or renew a node's TLS certificate (tls_cert_file)."`

@@ -29,6 +29,7 @@ type commands struct {
 	Site    siteCommand    `cmd:"" group:"run" help:"Serve the shop's web pages."`
 	Status  statusCommand  `cmd:"" group:"run" help:"Show nodes, waiting rooms, events and alarms."`
 	Outbox  outboxCommand  `cmd:"" group:"run" help:"List and retry unfinished calls to payment providers and the inventory."`
+	Feed    feedCommand    `cmd:"" group:"run" help:"Inspect the feed and its webhooks, and replay entries."`
 	Openapi openapiCommand `cmd:"" group:"run" name:"openapi" help:"Print the OpenAPI specification."`
 	Version versionCommand `cmd:"" group:"run" help:"Print the version."`
 

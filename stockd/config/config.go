@@ -149,6 +149,22 @@ type Config struct {
 	// built-in ones lack, such as Korean. Use the same list on all nodes. Default: none.
 	Fonts []string `toml:"fonts"`
 
+	// Feed enables the feed of changes to holds, orders, refunds and stock. Once a node has enabled it, it stays enabled
+	// for all nodes until `stockd feed disable`. Default: false.
+	Feed bool `toml:"feed"`
+	// KeepFeed is the retention period of the feed's entries, delivered or not. If nodes differ, the shortest period
+	// applies. Default: 30d.
+	KeepFeed KeepFor `toml:"keep_feed"`
+	// Webhooks lists up to 16 receivers of the feed as NAME=URL, such as `["shop=https://shop.example.org/hook"]`. Setting
+	// it enables the feed. Use the same list on all nodes. Default: none.
+	Webhooks []string `toml:"webhooks"`
+	// WebhookSecretsFile is a file with a line NAME=SECRET for each secret of a webhook; see `stockd keys webhook`.
+	// Alternatively, put the content in STOCKD_WEBHOOK_SECRETS. Required with webhooks.
+	WebhookSecretsFile string `toml:"webhook_secrets_file"`
+	// WebhookTypes lists the types of entries that webhooks receive, such as `["order.paid", "refund.*"]`. Default: all
+	// types.
+	WebhookTypes []string `toml:"webhook_types"`
+
 	// SessionTTL is how long a node may fail to renew its session before other nodes take over its partitions, from 1s to
 	// 1m. A shorter TTL speeds up failover, but a shorter Postgres stall then stops the node from granting holds. Default:
 	// 3s.

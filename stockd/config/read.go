@@ -23,7 +23,7 @@ const envPrefix = "STOCKD_"
 // to other commands or to the Caddyfile.
 var otherEnv = []string{
 	"STOCKD_ROOM_KEYS", "STOCKD_SECRETS", "STOCKD_INTERNAL_KEY", "STOCKD_GOSSIP_KEY", "STOCKD_ACCOUNT_KEYS",
-	"STOCKD_CONFIG", "STOCKD_API_KEY", "STOCKD_URL", "STOCKD_NODES", mailPassword,
+	"STOCKD_CONFIG", "STOCKD_API_KEY", "STOCKD_URL", "STOCKD_NODES", mailPassword, webhookSecrets,
 }
 
 // Read loads the TOML file at path, unless path is empty, and then applies overrides from environ. It returns all

@@ -43,7 +43,7 @@ environment.
 var sections = map[string]string{
 	"node": "Node and cluster", "postgres": "Postgres", "room_keys_file": "Keys and accounts", "tls_cert_file": "TLS",
 	"mail_server": "Mail", "payment_deadline": "Orders and data retention", "session_ttl": "Batching and failover",
-	"reads_per_second": "Rate limits and load shedding", "log_level": "Logging",
+	"reads_per_second": "Rate limits and load shedding", "log_level": "Logging", "feed": "Feed and webhooks",
 }
 
 var typeNames = map[reflect.Type]string{

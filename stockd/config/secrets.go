@@ -9,6 +9,7 @@ import (
 	"ticketrush/pass"
 	"ticketrush/pass/account"
 	"ticketrush/stockd/command/failure"
+	"ticketrush/stockd/internal/feed"
 	"ticketrush/stockd/mail"
 	"ticketrush/stockd/order"
 	"ticketrush/stockd/textfile"
@@ -23,6 +24,7 @@ type Secrets struct {
 	Internal string            // key of the internal listener
 	Gossip   []byte            // 32 bytes; nil disables gossip encryption
 	Mail     *mail.Sender      // includes password and templates; nil disables mail
+	Webhooks []feed.Endpoint   // the receivers of the feed, with their secrets
 	// Providers holds the enabled payment providers by name.
 	Providers map[string]order.Provider
 	// TokensReplaced lets the node start even if Tokens does not match the ledger (`serve --secrets-lost`).
@@ -53,6 +55,9 @@ func (c Config) Secrets(environ []string) (s Secrets, err error) {
 		return s, err
 	}
 	if s.Mail, err = c.MailSender(environ); err != nil {
+		return s, err
+	}
+	if s.Webhooks, err = c.webhookEndpoints(environ); err != nil {
 		return s, err
 	}
 	internal, err := readSecret("internal_key_file", c.InternalKeyFile, "STOCKD_INTERNAL_KEY", environ)

@@ -62,6 +62,7 @@ func (c Config) Validate(environ []string) error {
 	c.checkLimits(reject)
 	c.checkMail(environ, reject)
 	c.checkExternalProviders(reject)
+	c.checkWebhooks(environ, reject)
 	for _, p := range c.all() {
 		p.Check(c.secretsOf(environ, nil), reject)
 	}

@@ -62,6 +62,10 @@ func run(ctx context.Context, c config.Config, s config.Secrets, log *slog.Logge
 		Dial: n.Dialer(100 * time.Millisecond).DialContext,
 		Gate: rooms.gate, GateBegan: rooms.began,
 	}
+	if settings.Feed, err = openFeed(ctx, c, s, log, registry, n); err != nil {
+		rooms.rooms.Close()
+		return errors.Join(err, n.Close())
+	}
 	if s.Mail != nil {
 		settings.MailFrom = *s.Mail.From
 		if settings.Mail, err = openOutbox(ctx, s.Mail, c.MailRate(), n.Ledger(), settings); err != nil {
@@ -78,6 +82,7 @@ func run(ctx context.Context, c config.Config, s config.Secrets, log *slog.Logge
 		c.InternalAddr, "gossip", c.GossipAddr)
 	defer log.Info("node stopped", "node", c.Node)
 	var serving sync.WaitGroup
+	serving.Go(func() { settings.Feed.Run(ctx) })
 	if settings.Mail != nil {
 		serving.Go(func() { settings.Mail.Run(ctx) })
 	}

@@ -34,6 +34,7 @@ func run(ctx context.Context) (err error) {
 	growth := flag.Bool("growth", false, "compare a typical deployment with one ten times as large, without peers")
 	flag.IntVar(&o.Purchases, "purchases", 0, "compare whole purchases instead of holds, in trials of this many")
 	mails := flag.Int("mails", 0, "measure this many ticket mails instead, during and after a rush")
+	feed := flag.Bool("feed", false, "compare holds with and without the feed instead")
 	fans := flag.Int("rush", 0, "measure the CPU time and memory of the demo's rush instead, with this many fans")
 	flag.StringVar(&o.Redis, "redis-server", "redis-server", "path of redis-server")
 	flag.IntVar(&o.Rounds, "rounds", 15, "number of trials per system")
@@ -70,6 +71,8 @@ func run(ctx context.Context) (err error) {
 		return bench.Growth(ctx, o, os.Stdout)
 	case *mails != 0:
 		return bench.Mails(ctx, o, *mails, os.Stdout)
+	case *feed:
+		return bench.Feed(ctx, o, os.Stdout)
 	case *fans != 0:
 		return bench.Rushes(ctx, o, *fans, os.Stdout)
 	case o.Purchases != 0:

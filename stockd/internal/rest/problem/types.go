@@ -47,9 +47,12 @@ var (
 	ReferenceTaken       = define("reference-taken", http.StatusConflict, "The payment reference is in use")
 	OutcomeConflict      = define("outcome-conflict", http.StatusConflict, "The payment cannot have this outcome")
 	UpgradePending       = define("upgrade-pending", http.StatusConflict, "The upgrade is not finalized")
+	FeedDisabled         = define("feed-disabled", http.StatusConflict, "The feed is disabled")
 	KeyInFlight          = define("key-in-flight", http.StatusConflict, "The first request with this key is still running")
 	HoldExpired          = define("hold-expired", http.StatusGone, "The hold has expired")
 	AccessEnded          = define("access-ended", http.StatusGone, "Access has expired")
+	CursorExpired        = define("cursor-expired", http.StatusGone, "The cursor has expired")
+	FeedReset            = define("feed-reset", http.StatusGone, "The feed was reset")
 	StaleVersion         = define("stale-version", http.StatusPreconditionFailed, "The resource has changed")
 	TooLarge             = define("too-large", http.StatusRequestEntityTooLarge, "The request body is too large")
 	UnsupportedMediaType = define("unsupported-media-type", http.StatusUnsupportedMediaType,
