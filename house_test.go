@@ -41,7 +41,7 @@ var allowed = map[string][]string{
 
 	"caddymodule/internal/admin":      {"caddymodule/internal/respond", "caddymodule/line", "room", "room/host"},
 	"caddymodule/internal/captcha":    {"caddymodule/internal/request", "caddymodule/page", "caddymodule/upstream"},
-	"caddymodule/internal/cors":       {"caddymodule/internal/respond"},
+	"caddymodule/internal/cors":       {"caddymodule/internal/respond", "internal/cors"},
 	"caddymodule/internal/problem":    {},
 	"caddymodule/internal/request":    {},
 	"caddymodule/internal/respond":    {"caddymodule/internal/problem", "caddymodule/internal/request"},
@@ -58,6 +58,7 @@ var allowed = map[string][]string{
 	"charts/arena":          {"stockd/chart"},
 	"internal/admission":    {"stockd/stock"},
 	"internal/placement":    {"stockd/returns", "stockd/stock"},
+	"internal/cors":         {},
 	"internal/jsonscan":     {},
 	"internal/witness":      {},
 	"internal/keywatch":     {"pass/account"},
@@ -79,6 +80,8 @@ var allowed = map[string][]string{
 	"internal/testkit":            {"ledger/pgdev"},
 	"internal/testkit/ledgertest": {"internal/testkit", "ledger", "ledger/pgdev"},
 	"internal/testkit/nodetest":   {"client/transit", "internal/testkit", "pass", "stockd/node", "stockd/rooms"},
+
+	"internal/testkit/contracttest": {},
 
 	"stockd/textfile":      {},
 	"stockd/locale":        {"ledger/money", "stockd/textfile"},
@@ -119,6 +122,7 @@ var allowed = map[string][]string{
 	"stockd/rooms": {"stockd/node", "stockd/owner", "stockd/stock", "ledger/batch", "ledger", "client", "room",
 		"room/draw", "room/host", "pass", "ledger/db"},
 	"stockd/api": {"ledger", "ledger/finance", "pass", "pass/account", "stockd/api/shed", "stockd/chart",
+		"internal/cors", "stockd/web/site",
 		"stockd/contact", "stockd/internal/rest", "stockd/internal/rest/admin", "stockd/internal/rest/boxoffice",
 		"stockd/internal/rest/events", "stockd/internal/rest/finance", "stockd/internal/rest/holds",
 		"stockd/internal/rest/orders", "stockd/internal/rest/problem", "stockd/internal/rest/tickets", "stockd/mail",
@@ -161,7 +165,7 @@ var allowed = map[string][]string{
 	"stockd/internal/verifydraw": {"room/draw", "room/openlog", "stockd/command/failure", "stockd/textfile"},
 	"stockd/internal/recovery": {"ledger", "ledger/db", "ledger/money", "stockd/command/failure", "stockd/order",
 		"stockd/textfile"},
-	"stockd/config": {"stockd/command/failure", "stockd/textfile", "pass/account", "stockd/order",
+	"stockd/config": {"stockd/command/failure", "stockd/textfile", "pass/account", "stockd/order", "internal/cors",
 		"stockd/payment", "stockd/payment/sandbox", "ledger", "ledger/finance", "pass", "stockd/mail", "client/transit"},
 	"stockd/serve":       {"*"},
 	"stockd":             {"stockd/command"},

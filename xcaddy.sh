@@ -24,6 +24,7 @@ modules=(
 	waiting_room
 	http.handlers.waiting_room
 	http.handlers.stockd_gate
+	http.handlers.stockd_cors
 	http.handlers.stock_counts
 	http.matchers.admitted
 	http.reverse_proxy.transport.stockd

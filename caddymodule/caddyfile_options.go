@@ -239,16 +239,9 @@ func (h *Handler) parseCaptcha(d *caddyfile.Dispenser) error {
 }
 
 // parseOrigins parses `origins <origin...>`.
-func (h *Handler) parseOrigins(d *caddyfile.Dispenser) error {
-	if h.Origins = d.RemainingArgs(); len(h.Origins) == 0 {
-		return d.Err("origins takes one or more origins: origins https://www.example.com")
-	}
-	for _, origin := range h.Origins {
-		if err := cors.CheckOrigin(origin); err != nil {
-			return atLine(d, err)
-		}
-	}
-	return nil
+func (h *Handler) parseOrigins(d *caddyfile.Dispenser) (err error) {
+	h.Origins, err = cors.ParseOrigins(d)
+	return err
 }
 
 // parseFilter parses `filter on|shadow|off`.

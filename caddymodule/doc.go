@@ -16,6 +16,7 @@
 //	http.handlers.waiting_room           Handler: admits or queues visitors, and serves /.wr/v1/{room}/
 //	http.matchers.admitted               MatchAdmitted: matches requests with a valid pass
 //	http.handlers.stockd_gate            Gate: requires a pass for creating a hold
+//	http.handlers.stockd_cors            lets pages on other origins call the API
 //	http.reverse_proxy.transport.stockd  StockdTransport: routes a request to the node that owns its resource
 //	http.handlers.stock_counts           StockCounts: caches availability responses
 //	admin.api.waiting_room               Admin: inspects and changes rooms at /waiting_room/rooms

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"net/http"
 	"path"
+	"slices"
 	"strings"
 
 	"github.com/caddyserver/caddy/v2"
@@ -14,6 +15,7 @@ import (
 	"github.com/caddyserver/caddy/v2/modules/caddyhttp/reverseproxy"
 
 	"ticketrush/caddymodule/directive"
+	"ticketrush/caddymodule/internal/cors"
 	"ticketrush/caddymodule/internal/problem"
 	"ticketrush/caddymodule/internal/request"
 )
@@ -83,18 +85,20 @@ var _ caddyhttp.MiddlewareHandler = (*Gate)(nil)
 //		key       <path|placeholder>
 //		ca        <path>
 //		admission required|stockd
+//		origins   <origin...>
 //	}
 //
-// The URLs default to those of the global option. `admission stockd` leaves checking passes to the nodes.
+// The URLs default to those of the global option. `admission stockd` leaves checking passes to the nodes. With
+// origins, a CORS handler precedes the Gate.
 func parseStockd(h httpcaddyfile.Helper) ([]httpcaddyfile.ConfigValue, error) {
 	h.Next()
 	matcher, err := h.ExtractMatcherSet()
 	if err != nil {
 		return nil, err
 	}
-	gate, transport := new(Gate), new(StockdTransport)
+	api, gate, transport := new(cors.API), new(Gate), new(StockdTransport)
 	h.Next()
-	if err := parseStockdBlock(h.Dispenser, gate, transport); err != nil {
+	if err := parseStockdBlock(h.Dispenser, api, gate, transport); err != nil {
 		return nil, err
 	}
 	proxy := reverseproxy.Handler{
@@ -106,13 +110,17 @@ func parseStockd(h httpcaddyfile.Helper) ([]httpcaddyfile.ConfigValue, error) {
 		caddyconfig.JSONModuleObject(gate, "handler", "stockd_gate", nil),
 		caddyconfig.JSONModuleObject(proxy, "handler", "reverse_proxy", nil),
 	}}
+	if len(api.Origins) > 0 {
+		route.HandlersRaw = slices.Insert(route.HandlersRaw, 0,
+			caddyconfig.JSONModuleObject(api, "handler", "stockd_cors", nil))
+	}
 	if matcher != nil {
 		route.MatcherSetsRaw = []caddy.ModuleMap{matcher}
 	}
 	return []httpcaddyfile.ConfigValue{{Class: "route", Value: route}}, nil
 }
 
-func parseStockdBlock(d *caddyfile.Dispenser, gate *Gate, t *StockdTransport) error {
+func parseStockdBlock(d *caddyfile.Dispenser, api *cors.API, gate *Gate, t *StockdTransport) error {
 	t.Nodes = d.RemainingArgs()
 	return directive.Block(d, "stockd", map[string]directive.Reader{
 		"key": directive.Text(&t.Key), "ca": directive.Text(&t.CA),
@@ -120,6 +128,10 @@ func parseStockdBlock(d *caddyfile.Dispenser, gate *Gate, t *StockdTransport) er
 			gate.Open = text == "stockd"
 			return gate.Open || text == "required"
 		}),
+		"origins": func(d *caddyfile.Dispenser) (err error) {
+			api.Origins, err = cors.ParseOrigins(d)
+			return err
+		},
 	})
 }
 

@@ -2,7 +2,9 @@ package upstream
 
 import (
 	"encoding/json"
+	"net/http"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/caddyserver/caddy/v2"
@@ -42,8 +44,20 @@ func (*Counts) Release() error {
 // goroutine per reload.
 type Counts struct {
 	responses *lru.Cache[string, *cachedResponse]
+	byOrigin  *lru.Cache[string, *cachedResponse] // separate, so that invented origins cannot evict responses
 	events    *lru.Cache[string, availability]
 	flights   flights // coalesces concurrent requests for the same key
+}
+
+// originKeyPrefix starts the cache key of a request with an Origin header. Other keys start with a slash.
+const originKeyPrefix = "origin "
+
+// cacheFor returns the cache that stores key.
+func (c *Counts) cacheFor(key string) *lru.Cache[string, *cachedResponse] {
+	if strings.HasPrefix(key, originKeyPrefix) {
+		return c.byOrigin
+	}
+	return c.responses
 }
 
 // cachedResponse is an immutable cached availability response.
@@ -52,6 +66,7 @@ type cachedResponse struct {
 	contentType string
 	etag        string
 	body        []byte
+	cors        http.Header
 }
 
 type availability struct {
@@ -77,11 +92,15 @@ func newCounts() (*Counts, error) {
 	if err != nil {
 		return nil, err
 	}
+	byOrigin, err := lru.New[string, *cachedResponse](countsMax)
+	if err != nil {
+		return nil, err
+	}
 	events, err := lru.New[string, availability](countsMax)
 	if err != nil {
 		return nil, err
 	}
-	return &Counts{responses: answers, events: events}, nil
+	return &Counts{responses: answers, byOrigin: byOrigin, events: events}, nil
 }
 
 // Destruct implements caddy.Destructor; there is nothing to close.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"net/http"
 	"strconv"
 	"strings"
@@ -20,7 +21,7 @@ func init() {
 
 // StockCounts caches availability responses briefly, so that stockd receives one request per event and period
 // regardless of traffic. It caches only JSON responses with status 200. If stockd is unavailable, it serves a response
-// up to 30 s old with `Wr-Stale: 1`.
+// up to 30 s old with `Wr-Stale: 1`. Requests from other origins are cached per origin, with their CORS headers.
 type StockCounts struct {
 	// Paths match the availability URLs, with `*` for the event. Default: /v1/events/*/availability.
 	Paths caddyhttp.MatchPath `json:"paths,omitempty"`
@@ -72,6 +73,9 @@ func (c *StockCounts) ServeHTTP(w http.ResponseWriter, r *http.Request, next cad
 		return next.ServeHTTP(w, r)
 	}
 	key := r.URL.Path + "?" + r.URL.RawQuery
+	if origin := r.Header.Get("Origin"); origin != "" { // sites share the cache, but allow different origins
+		key = originKeyPrefix + r.Host + " " + origin + " " + key
+	}
 	if a := c.fresh(key); a != nil {
 		a.write(w, r, false)
 		return nil
@@ -89,7 +93,7 @@ func (c *StockCounts) ServeHTTP(w http.ResponseWriter, r *http.Request, next cad
 }
 
 func (c *StockCounts) fresh(key string) *cachedResponse {
-	if a, ok := c.counts.responses.Get(key); ok && time.Since(a.at) < time.Duration(c.For) {
+	if a, ok := c.counts.cacheFor(key).Get(key); ok && time.Since(a.at) < time.Duration(c.For) {
 		return a
 	}
 	return nil
@@ -123,8 +127,9 @@ func (c *StockCounts) fetch(call *flight, r *http.Request, next caddyhttp.Handle
 		to.header.Get("Set-Cookie") != "" {
 		return
 	}
-	call.cached = &cachedResponse{at: started, contentType: kind, etag: to.header.Get("ETag"), body: to.body.Bytes()}
-	c.counts.responses.Add(key, call.cached)
+	call.cached = &cachedResponse{at: started, contentType: kind, etag: to.header.Get("ETag"), body: to.body.Bytes(),
+		cors: corsHeaders(to.header)}
+	c.counts.cacheFor(key).Add(key, call.cached)
 	c.counts.recordAvailability(c.event(r.URL.Path), call.cached.body, started)
 }
 
@@ -136,7 +141,7 @@ func (c *StockCounts) respond(call *flight, first bool, w http.ResponseWriter, r
 		call.cached.write(w, r, false)
 		return nil
 	case call.err != nil || call.reply.status >= 500:
-		if a, ok := c.counts.responses.Get(key); ok && time.Since(a.at) < staleMax {
+		if a, ok := c.counts.cacheFor(key).Get(key); ok && time.Since(a.at) < staleMax {
 			a.write(w, r, true)
 			return nil
 		}
@@ -161,12 +166,27 @@ func (c *StockCounts) event(path string) string {
 	return ""
 }
 
+// corsHeaders returns the Access-Control-* headers of h, or nil if it has none.
+func corsHeaders(h http.Header) (cors http.Header) {
+	for name, values := range h {
+		if strings.HasPrefix(name, "Access-Control-") {
+			if cors == nil {
+				cors = http.Header{}
+			}
+			cors[name] = values
+		}
+	}
+	return cors
+}
+
 func (a *cachedResponse) write(w http.ResponseWriter, r *http.Request, stale bool) {
 	h := w.Header()
 	h.Set("Content-Type", a.contentType)
 	// No Age header is sent, because downstream caches would then treat the response as already stale.
 	h.Set("Cache-Control", "public, max-age=1, s-maxage=1")
 	h.Add("Vary", "Accept")
+	h.Add("Vary", "Origin")
+	maps.Copy(h, a.cors.Clone())
 	if stale {
 		h.Set("Wr-Stale", "1")
 	}

@@ -89,6 +89,8 @@ type Config struct {
 	// that signature.
 	TrustedProxies []netip.Prefix
 	InternalKey    string
+	// Origins lists the origins whose scripts may call the buyers' operations (CORS), such as https://www.example.com.
+	Origins []string
 	// Dial connects to another node's API; nil means a plain connection.
 	Dial func(ctx context.Context, network, addr string) (net.Conn, error)
 	// Now is the clock; nil means time.Now.

@@ -107,6 +107,7 @@ GET    /v1/events/{ev}/revocations                 401    401   401    yes yes  
 POST   /v1/events/{ev}/checkins                    401    401   401    yes yes       403        403     403  yes  403     yes  403   401   401
 POST   /v1/webhooks/{provider}                     401    401   401    401 401       401        401     401  401  401     401  401   401   401
 GET    /v1/openapi.yaml                            yes    yes   yes    yes yes       yes        yes     yes  yes  yes     yes  yes   yes   yes
+GET    /v1/embed/map.js                            yes    yes   yes    yes yes       yes        yes     yes  yes  yes     yes  yes   yes   yes
 GET    /healthz                                    yes    yes   yes    yes yes       yes        yes     yes  yes  yes     yes  yes   yes   yes
 GET    /readyz                                     yes    yes   yes    yes yes       yes        yes     yes  yes  yes     yes  yes   yes   yes
 GET    /metrics                                    yes    yes   yes    yes yes       yes        yes     yes  yes  yes     yes  yes   yes   yes

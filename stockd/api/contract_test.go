@@ -7,6 +7,8 @@ import (
 	"github.com/pb33f/libopenapi-validator/schema_validation"
 	"github.com/pb33f/libopenapi/datamodel/high/base"
 	v3 "github.com/pb33f/libopenapi/datamodel/high/v3"
+
+	"ticketrush/internal/testkit/contracttest"
 )
 
 // In a YAML flow mapping, an unquoted comma silently turns the rest of a string into a field with a null value.
@@ -157,4 +159,15 @@ func untypedAlternatives(doc any, at string) (list []string) {
 		}
 	}
 	return list
+}
+
+func TestContractGeneratesUsableTypes(t *testing.T) {
+	t.Parallel()
+	var doc any
+	if err := model(t).Index.GetRootNode().Decode(&doc); err != nil {
+		t.Fatal(err)
+	}
+	for _, hazard := range contracttest.FindGeneratorHazards(doc) {
+		t.Error(hazard)
+	}
 }

@@ -134,8 +134,8 @@ func (s *server) writeError(w *recorder, r *http.Request, err error) {
 	p.Write(w)
 }
 
-// recoverPanics is the outermost middleware. It turns a panic into a 500 response and a log entry with the same ID. It
-// also sets common headers, and the read and write timeouts that stop slow clients from tying up connections.
+// recoverPanics turns a panic into a 500 response and a log entry with the same ID. It also sets common headers, and
+// the read and write timeouts that stop slow clients from tying up connections.
 func (s *server) recoverPanics(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("X-Content-Type-Options", "nosniff")

@@ -20,6 +20,9 @@ info:
     document in sales by name. The site identifies the account with `X-Account-Token`, a JWT that it signs, or `buyer.account` with its API key. Without one the account's limit
     counts per visitor, unless the operator requires a token (401, account-token). A token is always required if the event has no waiting room to identify visitors.
 
+    **Formats.** A response's `content` has only JSON if the operation returns JSON, so that generated clients get one result type. `x-other-content` lists the
+    formats that a request can select instead, such as CSV.
+
     **Retries.** 429 and 503 carry `Retry-After`. 409 key-in-flight, 503 segment-moving and 503 limit-busy also carry `X-Stockd-Retry-After-Ms`: retry the request with the same key.
     503 ledger-halted means that the ledger has lost commits. Until the operator ends the halt, nothing is held, ordered, paid, refunded, transferred or invoiced. Reads, check-ins and webhooks work.
   license: {name: Proprietary, url: about:blank}
@@ -244,6 +247,7 @@ paths:
           description: The batch with its codes.
           content:
             application/json: {schema: {$ref: '#/components/schemas/CodeBatch'}}
+          x-other-content:
             text/csv: {schema: {type: string}}
             application/vnd.openxmlformats-officedocument.spreadsheetml.sheet: {schema: {type: string, format: binary}}
         '404': {$ref: '#/components/responses/NotFound'}
@@ -391,6 +395,7 @@ paths:
           description: The till report.
           content:
             application/json: {schema: {$ref: '#/components/schemas/Till'}}
+          x-other-content:
             text/csv: {schema: {type: string}}
             application/vnd.openxmlformats-officedocument.spreadsheetml.sheet: {schema: {type: string, format: binary}}
         default: {$ref: '#/components/responses/Refused'}
@@ -413,6 +418,7 @@ paths:
           description: The guests.
           content:
             application/json: {schema: {$ref: '#/components/schemas/Guests'}}
+          x-other-content:
             text/csv: {schema: {type: string}}
             application/vnd.openxmlformats-officedocument.spreadsheetml.sheet: {schema: {type: string, format: binary}}
         default: {$ref: '#/components/responses/Refused'}
@@ -467,6 +473,7 @@ paths:
           description: The report. Rows follow the event's order of their keys, and empty rows are omitted.
           content:
             application/json: {schema: {$ref: '#/components/schemas/Report'}}
+          x-other-content:
             text/csv: {schema: {type: string}}
             application/vnd.openxmlformats-officedocument.spreadsheetml.sheet: {schema: {type: string, format: binary}}
         '401': {$ref: '#/components/responses/Unauthorized'}
@@ -672,6 +679,23 @@ paths:
         '404': {$ref: '#/components/responses/NotFound'}
         default: {$ref: '#/components/responses/Refused'}
 
+  /v1/embed/map.js:
+    get:
+      operationId: getMapElement
+      tags: [availability]
+      summary: Get the JavaScript module that defines the seat map element.
+      description: |
+        Load it with `<script type="module">`, and use `<ticketrush-map event="…">`. The element calls the API from which the module was loaded. A page on
+        another origin must be listed in `origins`.
+      parameters: [{$ref: '#/components/parameters/IfNoneMatch'}]
+      responses:
+        '200':
+          description: The module.
+          headers: {ETag: {$ref: '#/components/headers/ETag'}, Cache-Control: {$ref: '#/components/headers/CacheControl'}}
+          content: {text/javascript: {schema: {type: string}}}
+        '304': {$ref: '#/components/responses/NotModified'}
+        default: {$ref: '#/components/responses/Refused'}
+
   /v1/events/{ev}/availability:
     parameters: [{$ref: '#/components/parameters/EventPath'}]
     get:
@@ -696,6 +720,7 @@ paths:
           headers: {ETag: {$ref: '#/components/headers/ETag'}, Cache-Control: {$ref: '#/components/headers/CacheControl'}}
           content:
             application/json: {schema: {$ref: '#/components/schemas/Availability'}}
+          x-other-content:
             application/vnd.ticketrush.avail: {schema: {type: string, format: binary}}
         '304': {$ref: '#/components/responses/NotModified'}
         '404': {$ref: '#/components/responses/NotFound'}
@@ -1353,7 +1378,7 @@ paths:
       requestBody:
         content:
           application/json:
-            schema: {type: object, additionalProperties: false, properties: {ttl_s: {type: integer, minimum: 60, maximum: 7776000, default: 604800}}}
+            schema: {type: object, additionalProperties: false, properties: {ttl_s: {type: integer, description: 'Default: 604800.', minimum: 60, maximum: 7776000}}}
             example: {ttl_s: 86400}
       responses:
         '201':
@@ -1479,6 +1504,7 @@ paths:
           headers: {Cache-Control: {$ref: '#/components/headers/CacheControl'}}
           content:
             application/json: {schema: {$ref: '#/components/schemas/Ticket'}}
+          x-other-content:
             image/svg+xml: {schema: {type: string}}
             image/png: {schema: {type: string, format: binary}}
             text/html: {schema: {type: string}}
@@ -1565,7 +1591,7 @@ paths:
             schema:
               type: object
               additionalProperties: false
-              properties: {ttl_s: {type: integer, minimum: 60, maximum: 5184000, default: 259200, description: The offer's TTL. It expires no later than the event's deadline for transfers.}}
+              properties: {ttl_s: {type: integer, minimum: 60, maximum: 5184000, description: 'The offer''s TTL. It expires no later than the event''s deadline for transfers. Default: 259200.'}}
             example: {ttl_s: 86400}
       responses:
         '200': &offer
@@ -2492,13 +2518,13 @@ components:
         room: {type: string, description: 'The waiting room whose pass is needed; empty for none. With an organiser''s key, it must be unused, its own or open to it (else 403).', pattern: '^([a-z0-9][a-z0-9-]{0,31})?$'}
         types: {type: array, description: 'Ticket types; the first is the default. Missing: ["adult"].', minItems: 1, maxItems: 32, items: {$ref: '#/components/schemas/Name'}}
         prices: {type: array, description: One for each category and type that is sold; each type has one at least. The places of a category without a price are not sold., minItems: 1, maxItems: 2048, items: {$ref: '#/components/schemas/NewPrice'}}
-        hold_ttl_s: {type: integer, minimum: 10, maximum: 7200, default: 600}
-        max_hold_ttl_s: {type: integer, description: 'The longest life of a hold with all extensions. Its payment adds five minutes at most.', minimum: 10, maximum: 86400, default: 1200}
+        hold_ttl_s: {type: integer, description: 'Default: 600.', minimum: 10, maximum: 7200}
+        max_hold_ttl_s: {type: integer, description: 'The longest life of a hold with all extensions. Its payment adds five minutes at most. Default: 1200.', minimum: 10, maximum: 86400}
         limits: {$ref: '#/components/schemas/Limits'}
-        area_share: {type: integer, description: 'An area of more places is sold by several owners, up to 16, each with a share; outside it stays one area. As many as the area has keep it with one owner.', minimum: 1, maximum: 16777215, default: 512}
+        area_share: {type: integer, description: 'An area of more places is sold by several owners, up to 16, each with a share; outside it stays one area. As many as the area has keep it with one owner. Default: 512.', minimum: 1, maximum: 16777215}
         refunds_until: {description: 'Until when buyers may ask for their money by themselves. Missing: never.', $ref: '#/components/schemas/Time'}
         organiser: {type: string, description: 'Whom the revenue is for once the event took place. Missing: the house.', pattern: '^[a-z0-9][a-z0-9-]{0,62}$'}
-        open: {type: boolean, description: 'On sale from `opens_at`, without a further call.', default: false}
+        open: {type: boolean, description: 'On sale from `opens_at`, without a further call. Default: false.'}
       example:
         slug: demo
         name: A night to remember
@@ -2614,7 +2640,7 @@ components:
       description: What each code of a batch is good for.
       additionalProperties: false
       properties:
-        uses: {type: integer, description: 'Tickets for each code that are held, being paid and bought; 0 is no limit.', minimum: 0, maximum: 1000000, default: 1}
+        uses: {type: integer, description: 'Tickets for each code that are held, being paid and bought; 0 is no limit. Default: 1.', minimum: 0, maximum: 1000000}
         per_buyer: {type: integer, description: Tickets for each visitor and account with all codes of the batch; 0 is no limit., minimum: 0, maximum: 1000000}
         valid_from: {$ref: '#/components/schemas/Time'}
         valid_until: {$ref: '#/components/schemas/Time'}
@@ -3120,10 +3146,10 @@ components:
             categories: {type: array, maxItems: 64, items: {type: string, minLength: 1, maxLength: 200}}
             types: {type: array, description: 'One for each ticket, or one for all.', maxItems: 64, items: {type: string, minLength: 1, maxLength: 200}}
             sections: {type: array, description: Only in these sections., maxItems: 64, items: {type: string, minLength: 1, maxLength: 100}}
-            together: {type: string, enum: [required, preferred, any], default: preferred}
-            orphans: {type: string, enum: [avoid, never, allow], default: avoid}
-            accessible: {type: integer, description: How many of them for wheelchair users., minimum: 0, maximum: 64, default: 0}
-        on_conflict: {type: string, enum: [fail, nearest], default: fail}
+            together: {type: string, description: 'Default: preferred.', enum: [required, preferred, any]}
+            orphans: {type: string, description: 'Default: avoid.', enum: [avoid, never, allow]}
+            accessible: {type: integer, description: 'How many of them for wheelchair users. Default: 0.', minimum: 0, maximum: 64}
+        on_conflict: {type: string, description: 'Default: fail.', enum: [fail, nearest]}
         allocation: {type: string, description: 'Only from this allocation. Without it an API key buys what everybody may buy.', maxLength: 200}
         ttl_s: {type: integer, description: 'The event''s hold time at most. A longer one is shortened to it, and `warnings` say so.', minimum: 1, maximum: 86400}
         reference: {$ref: '#/components/schemas/Reference'}
@@ -3264,7 +3290,7 @@ components:
       type: object
       additionalProperties: false
       properties:
-        stop_payment: {type: boolean, default: false, description: Stop a payment that is under way.}
+        stop_payment: {type: boolean, description: 'Stop a payment that is under way. Default: false.'}
       example: {stop_payment: true}
 
     OrderNumber: {type: string, description: 'The short number of an order, which its buyer sees: the last 12 letters of its id.', pattern: '^[0-9a-f]{12}$'}

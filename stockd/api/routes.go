@@ -46,6 +46,7 @@ func (s *server) eventRoutes() []route {
 		{http.MethodDelete, "/v1/events/{ev}/moves/{id}", s.events.CancelMove, withKey, operate.withDryRun()},
 		{http.MethodPut, "/v1/events/{ev}/areas/{area}", s.events.SetCapacity, withKey, operate.withDryRun()},
 		{http.MethodGet, "/v1/events/{ev}/map", s.events.GetMap, nil, browse},
+		{http.MethodGet, "/v1/embed/map.js", getMapElement, nil, browse},
 	}
 }
 
@@ -156,5 +157,5 @@ func (s *server) handler() http.Handler {
 		s.mux.Handle("/admin/", s.Admin)
 	}
 	s.mux.Handle("/", s.wrap(route{path: "/", serve: rest.UnknownPath, policy: ungated}))
-	return s.recoverPanics(s.mux)
+	return s.withCORS(s.recoverPanics(s.mux))
 }

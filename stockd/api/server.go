@@ -41,6 +41,7 @@ type server struct {
 	Status   func(ctx context.Context, organiser string) (any, error)
 	Pages    map[string]http.Handler
 	Admin    http.Handler
+	Origins  []string
 
 	gateEpoch     time.Time         // origin of the load shedder's clock
 	reads, writes *rest.RateLimiter // nil means no limit
@@ -67,7 +68,7 @@ func newServer(cfg Config) *server {
 	s := &server{
 		Shared: newShared(cfg),
 		Node:   cfg.Node, Orders: cfg.Orders, Gate: cfg.Gate, Registry: cfg.Registry,
-		Status: cfg.Status, Pages: cfg.Pages, Admin: cfg.Admin,
+		Status: cfg.Status, Pages: cfg.Pages, Admin: cfg.Admin, Origins: cfg.Origins,
 		gateEpoch: cfg.GateBegan,
 		lookups:   make(chan struct{}, keyLookups),
 		reads:     rest.NewRateLimiter(cmp.Or(cfg.ReadsPerSecond, 20)),

@@ -207,6 +207,9 @@ type Config struct {
 	// TrustedProxies lists the networks, in CIDR notation, whose X-Forwarded-For and X-Forwarded-Proto headers are
 	// trusted. Set it if the edges run on other machines. Default: loopback.
 	TrustedProxies []string `toml:"trusted_proxies"`
+	// Origins lists the origins whose scripts may call the buyers' operations of the API (CORS), such as
+	// ["https://www.example.com"]. Behind an edge, you can list them in its stockd directive instead. Default: none.
+	Origins []string `toml:"origins"`
 
 	// LogLevel is the minimum level that is logged: "debug", "info", "warn" or "error". Default: info.
 	LogLevel string `toml:"log_level"`

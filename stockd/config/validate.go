@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"ticketrush/internal/cors"
 	"ticketrush/stockd/payment/sandbox"
 )
 
@@ -68,6 +69,11 @@ func (c Config) Validate(environ []string) error {
 	for _, text := range c.TrustedProxies {
 		if _, err := netip.ParsePrefix(text); err != nil {
 			reject("trusted_proxies", "%q is not a network such as 10.0.0.0/8", text)
+		}
+	}
+	for _, origin := range c.Origins {
+		if err := cors.CheckOrigin(origin); err != nil {
+			reject("origins", "%v", err)
 		}
 	}
 	if new(slog.Level).UnmarshalText([]byte(c.LogLevel)) != nil {

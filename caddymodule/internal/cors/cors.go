@@ -1,64 +1,45 @@
-// Package cors implements CORS and cross-origin request protection for a room's endpoints.
+// Package cors implements CORS and cross-origin request protection for a room's endpoints, and the Caddy handler that
+// adds CORS to stockd's API.
 package cors
 
 import (
 	"fmt"
 	"net/http"
-	"net/url"
 	"slices"
-	"strings"
 
-	"golang.org/x/net/idna"
+	"github.com/caddyserver/caddy/v2/caddyconfig/caddyfile"
 
 	"ticketrush/caddymodule/internal/respond"
+	"ticketrush/internal/cors"
 )
 
 const (
 	// exposedHeaders are the room's response headers that a script on another origin may read.
-	exposedHeaders = "Retry-After, Etag, Wr-State, Wr-Position, Wr-Next-Poll, Wr-Frontier-Key"
+	exposedHeaders = "Retry-After, Etag, Wr-State, Wr-Position, Wr-Next-Poll, Wr-Frontier-Key, Wr-Local-Passthrough"
 	// allowedMethods includes the methods of requests that are redirected to the enter endpoint.
 	allowedMethods = "GET, HEAD, POST, PUT, PATCH, DELETE"
-	// maxAge is how long a browser may cache a preflight, in seconds.
-	maxAge = "7200"
 )
 
-// CheckOrigin rejects a value that no browser would send as its Origin header, since it could never match.
+// CheckOrigin validates one value of an origins option.
 func CheckOrigin(origin string) error {
-	if strings.Contains(origin, "*") {
-		return fmt.Errorf("origins %q: wildcards are not allowed, because requests carry credentials; list each origin, "+
-			"such as https://www.example.com", origin)
+	if err := cors.CheckOrigin(origin); err != nil {
+		return fmt.Errorf("origins %w", err)
 	}
-	switch canonical := canonicalOrigin(origin); canonical {
-	case "":
-		return fmt.Errorf("origins %q: want scheme://host[:port], such as https://www.example.com", origin)
-	case origin:
-		return nil
-	default:
-		return fmt.Errorf("origins %q: want scheme://host[:port] as browsers send it: %s", origin, canonical)
-	}
+	return nil
 }
 
-// canonicalOrigin returns the origin of a URL as a browser serializes it, or "" if there is none. A missing scheme is
-// taken to be https.
-func canonicalOrigin(text string) string {
-	if !strings.Contains(text, "://") {
-		text = "https://" + text
+// ParseOrigins parses the arguments of `origins <origin...>`.
+func ParseOrigins(d *caddyfile.Dispenser) ([]string, error) {
+	origins := d.RemainingArgs()
+	if len(origins) == 0 {
+		return nil, d.Err("origins takes one or more origins: origins https://www.example.com")
 	}
-	u, err := url.Parse(strings.TrimSuffix(text, ","))
-	if err != nil || u.Hostname() == "" || u.Host == "null" {
-		return ""
-	}
-	host := "[" + strings.ToLower(u.Hostname()) + "]"
-	if !strings.HasPrefix(u.Host, "[") {
-		if host, err = idna.Lookup.ToASCII(u.Hostname()); err != nil {
-			return ""
+	for _, origin := range origins {
+		if err := CheckOrigin(origin); err != nil {
+			return nil, d.Errf("%v", err)
 		}
 	}
-	defaultPort := map[string]string{"http": "80", "https": "443"}[u.Scheme]
-	if port := u.Port(); port != "" && port != defaultPort {
-		host += ":" + port
-	}
-	return u.Scheme + "://" + host
+	return origins, nil
 }
 
 // NewProtection validates origins and returns a CSRF check that trusts them.
@@ -100,7 +81,7 @@ func Handle(origins []string, w http.ResponseWriter, r *http.Request) bool {
 	if !Allow(origins, w, r) || r.Method != http.MethodOptions || r.Header.Get("Access-Control-Request-Method") == "" {
 		return false
 	}
-	respond.SetHeaders(w.Header(), "Access-Control-Allow-Methods", allowedMethods, "Access-Control-Max-Age", maxAge)
+	respond.SetHeaders(w.Header(), "Access-Control-Allow-Methods", allowedMethods, "Access-Control-Max-Age", cors.MaxAge)
 	// The origin is trusted, and its HTTP client may add headers of its own, such as those for tracing.
 	if requested := r.Header.Get("Access-Control-Request-Headers"); requested != "" {
 		w.Header().Set("Access-Control-Allow-Headers", requested)

@@ -20,7 +20,7 @@ var assets = func() map[string]func() *file {
 		case ".html":
 			continue
 		case ".js", ".css":
-			all["min/"+name] = sync.OnceValue(func() *file { return newFile(name, must(bundle(name))) })
+			all["min/"+name] = sync.OnceValue(func() *file { return newFile(name, must(bundle(name, nil))) })
 		}
 		all[name] = sync.OnceValue(func() *file { return newFile(name, must(static.ReadFile(source))) })
 	}
@@ -51,11 +51,13 @@ func serveAsset(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-func bundle(name string) ([]byte, error) {
+// bundle builds the named file of static/ with its imports. The files in overlay are added, or replace those of the
+// same name.
+func bundle(name string, overlay map[string]string) ([]byte, error) {
 	result := esbuild.Build(esbuild.BuildOptions{
 		EntryPoints: []string{name}, Bundle: true, Format: esbuild.FormatESModule, Charset: esbuild.CharsetUTF8,
 		MinifyWhitespace: true, MinifyIdentifiers: true, MinifySyntax: true, Target: esbuild.ES2022,
-		Plugins: []esbuild.Plugin{{Name: "embedded", Setup: readEmbedded}},
+		Plugins: []esbuild.Plugin{{Name: "embedded", Setup: func(b esbuild.PluginBuild) { readEmbedded(b, overlay) }}},
 	})
 	if len(result.Errors) > 0 {
 		return nil, fmt.Errorf("bundle %s: %s", name, esbuild.FormatMessages(result.Errors, esbuild.FormatMessagesOptions{}))
@@ -64,14 +66,17 @@ func bundle(name string) ([]byte, error) {
 }
 
 // readEmbedded is an esbuild plugin that loads imports from the embedded files instead of the disk.
-func readEmbedded(build esbuild.PluginBuild) {
+func readEmbedded(build esbuild.PluginBuild, overlay map[string]string) {
 	build.OnResolve(esbuild.OnResolveOptions{Filter: "."}, func(a esbuild.OnResolveArgs) (esbuild.OnResolveResult, error) {
 		if a.Kind == esbuild.ResolveCSSURLToken {
 			return esbuild.OnResolveResult{Path: a.Path, External: true}, nil
 		}
-		return esbuild.OnResolveResult{Path: path.Base(a.Path), Namespace: "static"}, nil
+		return esbuild.OnResolveResult{Path: path.Join(path.Dir(a.Importer), a.Path), Namespace: "static"}, nil
 	})
 	build.OnLoad(esbuild.OnLoadOptions{Filter: "."}, func(a esbuild.OnLoadArgs) (esbuild.OnLoadResult, error) {
+		if text, ok := overlay[a.Path]; ok {
+			return esbuild.OnLoadResult{Contents: &text, Loader: esbuild.LoaderDefault}, nil
+		}
 		body, err := static.ReadFile("static/" + a.Path)
 		text := string(body)
 		return esbuild.OnLoadResult{Contents: &text, Loader: esbuild.LoaderDefault}, err

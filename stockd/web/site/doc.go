@@ -18,6 +18,7 @@
 //	static/offer.js         replacement seats for an order that was paid too late
 //	static/ticket.js        one ticket; give.js, return.js and holder.js are its actions
 //	static/t.js             accepts a ticket transfer
+//	static/embed/           <ticketrush-map>, the seat map for other sites, which embed.go bundles
 //	static/text.js          translations from static/locales, in the language that language.go selects
 //	static/words.js         a message and remedy for every problem type
 //	plain.go                checkout with HTML forms, for browsers without JavaScript

@@ -49,7 +49,8 @@ func keysIn(source string) (keys []string) {
 // sources returns the concatenated scripts, templates and Go files that use translations.
 func sources() string {
 	var all []byte
-	for _, pattern := range []string{"static/*.js", "static/*.html", "plain.go", "plain_pay.go", "plain_text.go"} {
+	for _, pattern := range []string{"static/*.js", "static/embed/*.js", "static/*.html", "plain.go", "plain_pay.go",
+		"plain_text.go"} {
 		for _, name := range must(filepath.Glob(pattern)) {
 			all = append(all, must(os.ReadFile(name))...)
 		}

@@ -16,7 +16,8 @@ export class Availability {
   counts = new Map();  // segment → {capacity, free, held, sold}
   states = new Map();  // segment → Uint8Array, one state per seat
   state = '';          // of the event
-  #event;
+  #url;
+  #signal;
   #changed;
   #turned;
   #mode;
@@ -26,11 +27,13 @@ export class Availability {
 
   /**
    * Callbacks: changed(segments) gets the set of changed segments, mode(text) gets stream, poll or stale,
-   * turned(state) is called when operators open, pause or close the sale.
+   * turned(state) is called when operators open, pause or close the sale. `base` precedes the API's paths, and
+   * `signal` stops all updates.
    */
-  constructor(event, changed, mode, turned) {
+  constructor(event, changed, mode, turned, {base = '', signal = new AbortController().signal} = {}) {
     this.#turned = turned;
-    this.#event = event;
+    this.#url = `${base}/v1/events/${event}/availability`;
+    this.#signal = signal;
     this.#changed = changed;
     this.#mode = mode;
   }
@@ -38,14 +41,17 @@ export class Availability {
   /** Loads everything once, then follows the changes. */
   async start() {
     await this.refresh().catch(() => this.#mode('stale'));
+    const signal = this.#signal;
+    if (signal.aborted) return;
     this.#follow();
-    document.addEventListener('visibilitychange', () => (document.hidden ? this.#rest() : this.#wake()));
-    addEventListener('offline', () => this.#mode('stale'));
-    addEventListener('online', () => { if (!document.hidden) this.#wake(); });
+    signal.addEventListener('abort', () => this.#rest());
+    document.addEventListener('visibilitychange', () => (document.hidden ? this.#rest() : this.#wake()), {signal});
+    addEventListener('offline', () => this.#mode('stale'), {signal});
+    addEventListener('online', () => { if (!document.hidden) this.#wake(); }, {signal});
   }
 
   async refresh() {
-    const {body} = await get(`/v1/events/${this.#event}/availability?seats=1`);
+    const {body} = await get(`${this.#url}?seats=1`, {signal: this.#signal});
     this.apply(body);
   }
 
@@ -78,7 +84,7 @@ export class Availability {
       this.#mode('poll');
       return this.#poll();
     }
-    const source = new EventSource(`/v1/events/${this.#event}/availability/stream`);
+    const source = new EventSource(`${this.#url}/stream`);
     this.#source = source;
     const take = (e) => {
       this.#failures = 0;
@@ -110,7 +116,7 @@ export class Availability {
         this.#failures += 1;
         this.#mode('stale');
       }
-      if (!this.#source) this.#poll();
+      if (!this.#source && !this.#signal.aborted) this.#poll();
     }, 5000 * slower * (0.75 + Math.random() * 0.5) * (document.hidden ? 3 : 1));
   }
 

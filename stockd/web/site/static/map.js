@@ -32,7 +32,7 @@ export class SeatMap {
 
   /**
    * `on` has the actions toggle(seat), area(area) and moved(), and the questions chosen(label), mine() for the chosen
-   * labels, standing() for the chosen area, and wanted(category).
+   * labels, standing() for the chosen area, and wanted(category). Its optional `signal` stops the map.
    */
   constructor(host, house, on) {
     Object.assign(this, {house, on});
@@ -47,7 +47,7 @@ export class SeatMap {
     const boxes = parts.map((part) => grown(part.box, part.area ? part.rim : part.pitch * 2.6));
     const closest = roomy * 1.5 / Math.min(...house.sections.map((s) => s.pitch));
     this.view = new View(host, sheet, boxOf([this.stage, ...boxes].flatMap(cornersOf)), closest,
-      {draw: () => this.#draw(), rest: (aim) => this.#rest(aim)});
+      {draw: () => this.#draw(), rest: (aim) => this.#rest(aim), signal: on.signal});
     // The listeners are on the host: an SVG element that listens for the focus becomes a tab stop.
     host.addEventListener('pointerdown', (e) => { this.#touch = e.pointerType === 'touch'; });
     host.addEventListener('click', (e) => this.#click(e));
@@ -182,7 +182,7 @@ export class SeatMap {
     if (pressed && part?.seats) {
       this.#setOpen(part);
       this.#seats.focus();
-      this.show(part, this.#seats.at(document.activeElement));
+      this.show(part, this.#seats.at(this.view.frame.getRootNode().activeElement));
     } else if (pressed) this.#act({seat, part});
     else if (e.key === 'Escape' && this.open) {
       this.#groups.get(this.open).focus({preventScroll: true});

@@ -1,9 +1,7 @@
 // The page's texts. The server puts those of the page's language into the HTML.
+import {language, texts} from './catalog.js';
 
-const texts = JSON.parse(document.getElementById('texts').textContent);
-
-/** The page's language, as "de". */
-export const language = document.documentElement.lang;
+export {language};
 
 const standard = language === 'pt' ? 'pt-PT' : language;
 const regional = navigator.languages.find((tag) => new RegExp(`^${language}-([A-Z]{2}|\\d{3})$`, 'i').test(tag));

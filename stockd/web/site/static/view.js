@@ -23,15 +23,22 @@ export class View {
   constructor(frame, sheet, whole, closest, on) {
     Object.assign(this, {frame, sheet, whole, closest, on});
     this.#measure();
-    new ResizeObserver(() => { this.#measure(); this.#rest(); }).observe(frame);
+    const {signal} = on;
+    const resizes = new ResizeObserver(() => { this.#measure(); this.#rest(); });
+    resizes.observe(frame);
+    signal?.addEventListener('abort', () => {
+      resizes.disconnect();
+      cancelAnimationFrame(this.#flight);
+      clearTimeout(this.#resting);
+    });
     frame.addEventListener('wheel', (e) => this.#wheel(e), {passive: false});
     frame.addEventListener('pointerdown', (e) => this.#down(e));
     // Without this the browser takes two fingers that move up or down for scrolling.
     frame.addEventListener('touchmove', (e) => {
       if (e.touches.length > 1 && e.cancelable) e.preventDefault();
     }, {passive: false});
-    addEventListener('pointermove', (e) => this.#move(e));
-    for (const end of ['pointerup', 'pointercancel']) addEventListener(end, (e) => this.#up(e));
+    addEventListener('pointermove', (e) => this.#move(e), {signal});
+    for (const end of ['pointerup', 'pointercancel']) addEventListener(end, (e) => this.#up(e), {signal});
   }
 
   get scale() { return this.#at.k; }
