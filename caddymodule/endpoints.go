@@ -27,6 +27,7 @@ var (
 		"place": (*Handler).servePlace, "receipt": (*Handler).serveReceipt, "log/draw": (*Handler).serveDraw,
 		"frontier":        (*Handler).serveFrontier,
 		"frontier/stream": (*Handler).serveStream, "page": (*Handler).servePage, "stock": (*Handler).serveStock,
+		"openapi.yaml": (*Handler).serveContract,
 	}
 	postEndpoints = map[string]endpoint{
 		"join": (*Handler).serveJoin, "claim": (*Handler).serveClaim, "renew": (*Handler).serveRenew,
