@@ -26,7 +26,7 @@ func projectFiles(t *testing.T, root string, patterns ...string) []string {
 		if err != nil {
 			return err
 		}
-		if d.IsDir() && slices.Contains([]string{".git", "bin", "dist", "testdata"}, d.Name()) {
+		if d.IsDir() && slices.Contains([]string{".git", "bin", "dist", "node_modules", "testdata"}, d.Name()) {
 			return fs.SkipDir
 		}
 		for _, pattern := range patterns {

@@ -17,6 +17,9 @@ go vet -tags load ./stockd/api
 step "golangci-lint"
 go tool -modfile=scripts/tools/lint/go.mod golangci-lint run --allow-parallel-runners ./...
 
+step "ESLint and tsc --checkJs"
+scripts/check-js.sh
+
 step "go mod tidy"
 go mod tidy -diff
 
@@ -26,8 +29,9 @@ scripts/check-api.sh
 step "sqlc diff: ledger/db is what queries/, the migrations and the functions say"
 CGO_ENABLED=0 go tool -modfile=scripts/tools/go.mod sqlc diff
 
-step "house rules, the OpenAPI contract, and the manual's links and reference pages"
+step "house rules, the OpenAPI contracts, and the manual's links and reference pages"
 go test -count=1 -run '^Test(House|Contract|Links|Reference)' . ./stockd/api
+go test -count=1 -run '^TestContract' ./caddymodule
 
 step "Caddyfile: formatted, adapts and validates"
 ./xcaddy.sh

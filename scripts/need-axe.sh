@@ -10,14 +10,7 @@ script="bin/axe/$version/axe.min.js"
 
 [ -f "$script" ] && exec realpath "$script"
 
-if ! command -v npm >/dev/null 2>&1; then
-	command -v apt-get >/dev/null 2>&1 || { echo "axe-core comes by npm, which is not in PATH: install Node.js, then run the command again." >&2; exit 1; }
-	as_root=()
-	[ "$(id -u)" -eq 0 ] || as_root=(sudo)
-	echo "Getting Debian's npm." >&2
-	"${as_root[@]}" apt-get update -qq >&2
-	DEBIAN_FRONTEND=noninteractive "${as_root[@]}" apt-get install -y -qq --no-install-recommends npm >/dev/null
-fi
+scripts/need-node.sh
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 npm pack --silent --pack-destination "$work" "axe-core@$version" >/dev/null
