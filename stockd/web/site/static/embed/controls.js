@@ -17,7 +17,7 @@ import {number, typeName} from '../words.js';
 
 /**
  * @param {string} label the accessible name
- * @param {string} sign the visible text
+ * @param {string | Node} sign the visible text or icon
  * @param {() => void} onclick
  * @returns {HTMLButtonElement}
  */
@@ -37,7 +37,8 @@ export function makeToolbar(picker, getMap) {
     ...sections.map((section) => new Option(section.title)));
   jump.onchange = () => getMap().show(sections[jump.selectedIndex - 1] ?? null, undefined);
   const offer = make('p', '');
-  const back = makeButton(t('buy.back'), t('buy.back'), () => {
+  const arrow = figure('svg', {viewBox: '0 0 24 24', 'aria-hidden': true}, figure('path', {d: 'M20 12H4m7-7-7 7 7 7'}));
+  const back = makeButton(t('buy.back'), arrow, () => {
     getMap().show(null, undefined);
     jump.focus({preventScroll: true}); // the button disappears
   });
