@@ -60,7 +60,7 @@ var apiProblemMeanings = map[string]string{
 	"key-in-flight":          "A request with the same idempotency key is still in flight.",
 	"limit-reached":          "The hold would exceed a purchase limit. See `dimension`, `limit` and `used`.",
 	"mail-refused":           "No mail can be sent. `reason` has the cause.",
-	"outcome-conflict":       "The outcome of an external payment was reported before, or contradicts its state. See `reason`.",
+	"outcome-conflict":       "The outcome was reported before, or contradicts the payment's state. See `reason`.",
 	"reference-taken":        "Another payment at the external provider has this reference.",
 	"upgrade-pending":        "The feature needs `stockd migrate --finalize`.",
 	"name-missing":           "The ticket needs a holder's name first.",

@@ -16,6 +16,7 @@ type entry struct {
 	Data     struct {
 		Reference, Order, Refund string
 		Version                  int
+		Owed                     bool
 		Amount                   int64
 		Payment                  struct{ Reference string }
 	}
@@ -56,7 +57,7 @@ func (s *shop) apply(ctx context.Context, e *entry) error {
 		})
 	case e.Type == "order.seats_offered":
 		return s.declineOffer(ctx, e)
-	case e.Type == "refund.decided":
+	case e.Type == "refund.decided" && e.Data.Owed:
 		return s.sendRefund(ctx, e)
 	case isOrder:
 		s.follow(number, e.Data.Order, state, e.Data.Version)

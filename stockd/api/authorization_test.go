@@ -109,6 +109,7 @@ POST   /v1/events/{ev}/checkins                    401    401   401    yes yes  
 GET    /v1/feed                                    401    401   401    yes yes       yes        403     yes  403  403     yes  yes   401   401
 POST   /v1/webhooks/{provider}                     401    401   401    401 401       401        401     401  401  401     401  401   401   401
 GET    /v1/openapi.yaml                            yes    yes   yes    yes yes       yes        yes     yes  yes  yes     yes  yes   yes   yes
+GET    /v1/embed/map.js                            yes    yes   yes    yes yes       yes        yes     yes  yes  yes     yes  yes   yes   yes
 GET    /healthz                                    yes    yes   yes    yes yes       yes        yes     yes  yes  yes     yes  yes   yes   yes
 GET    /readyz                                     yes    yes   yes    yes yes       yes        yes     yes  yes  yes     yes  yes   yes   yes
 GET    /metrics                                    yes    yes   yes    yes yes       yes        yes     yes  yes  yes     yes  yes   yes   yes

@@ -20,7 +20,8 @@ type ownShopTest struct {
 }
 
 func newOwnShopCluster(t *testing.T, nodes int, environ ...string) *cluster {
-	return newCluster(t, nodes, append(environ, "STOCKD_INTERNAL_KEY="+clusterKey, "STOCKD_EXTERNAL_PROVIDERS=adyen,mollie")...)
+	environ = append(environ, "STOCKD_INTERNAL_KEY="+clusterKey, "STOCKD_EXTERNAL_PROVIDERS=adyen,mollie")
+	return newCluster(t, nodes, environ...)
 }
 
 func newOwnShopTest(t *testing.T, c *cluster, slug string) *ownShopTest {
@@ -129,12 +130,14 @@ func TestExternalPayments(t *testing.T) {
 }
 
 func oneCallConfirmsHold(t *testing.T, c *ownShopTest) {
-	for i, items := range []string{`{"seat":"N-1-1"}`, `{"area":"floor","quantity":2}`, `{"seat":"N-1-3"},{"area":"floor"}`} {
+	for i, items := range []string{`{"seat":"N-1-1"}`, `{"area":"floor","quantity":2}`,
+		`{"seat":"N-1-3"},{"area":"floor"}`} {
 		hold, reference, request := c.hold(items, ""), fmt.Sprint("/a:b é'", i), key(fmt.Sprint("request-", i))
 		sold := c.wantState(c.record(hold, reference, isPaid, request), 201, "paid")
 		issued := c.await(sold, "issued")
 		if p := issued.Payments[0]; p.Reference != c.slug+reference || p.State != "captured" ||
-			len(issued.Lines) != len(hold.body["items"].([]any)) || issued.Version != 1+decoded[orders.OrderDoc](t, sold).Version {
+			len(issued.Lines) != len(hold.body["items"].([]any)) ||
+			issued.Version != 1+decoded[orders.OrderDoc](t, sold).Version {
 			t.Errorf("%+v after %s", issued, sold.text)
 		}
 		c.unchanged(func() {

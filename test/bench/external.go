@@ -39,7 +39,7 @@ func (b buyer) confirm(ctx context.Context, s storefront, hold purchaseResponse,
 	return err
 }
 
-// awaitIssued waits until a node has issued all paid orders. The shop does not wait for that, but it is part of the work.
+// awaitIssued waits until a node has issued all paid orders. The shop need not wait, but it is part of the work.
 func awaitIssued(ctx context.Context, dsn string) error {
 	for {
 		var busy bool
