@@ -62,7 +62,7 @@ var operations = func() *http.ServeMux {
 const (
 	// exposedHeaders are the API's response headers that a script may read, besides those that browsers always expose.
 	exposedHeaders = "Content-Disposition, Date, ETag, Idempotency-Replayed, Location, Retry-After, WWW-Authenticate, " +
-		"Wr-Stale, X-Stockd-Retry-After-Ms"
+		"Wr-Stale, X-Stockd-Retry-After-Ms, X-Stockd-Warning"
 	// MaxAge is how long a browser may cache a preflight response, in seconds.
 	MaxAge = "7200"
 )

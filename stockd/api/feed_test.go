@@ -77,7 +77,7 @@ func TestFeed(t *testing.T) {
 	c.reconcile()
 	c.execute(`UPDATE ledger.identity SET generation = generation + 1`)
 	c.do(0, "GET", "/v1/feed?after="+cursor, "", ops).want(t, 410, "feed-reset")
-	c.command(t, true, "feed", "disable", "--yes")
+	c.ledgerCommand(t, true, "feed", "disable", "--yes")
 	c.do(0, "GET", "/v1/feed", "", ops).want(t, 409, "feed-disabled")
 }
 
@@ -179,8 +179,8 @@ func feedIsLimitedToOrganiser(t *testing.T, c *ownShopTest) {
 	}
 }
 
-// command runs a stockd command on the cluster's ledger, and returns its output.
-func (c *cluster) command(t *testing.T, succeeds bool, args ...string) string {
+// ledgerCommand runs a stockd command on the cluster's ledger, and returns its output.
+func (c *cluster) ledgerCommand(t *testing.T, succeeds bool, args ...string) string {
 	t.Helper()
 	cmd := exec.CommandContext(t.Context(), c.runs[0].cmd.Path, args...)
 	cmd.Env = append(os.Environ(), "STOCKD_POSTGRES="+c.dsn)
@@ -248,20 +248,20 @@ func TestWebhookSurvivesKilledNode(t *testing.T) {
 		})
 	}
 	await(1, c.readFeed("", c.shop))
-	c.command(t, true, "feed", "replay", "shop", "--after", entries[0].Cursor)
+	c.ledgerCommand(t, true, "feed", "replay", "shop", "--after", entries[0].Cursor)
 	await(2, entries[1:])
-	c.command(t, true, "feed", "replay", "shop", "--since", "2020-01-01T00:00:00Z")
+	c.ledgerCommand(t, true, "feed", "replay", "shop", "--since", "2020-01-01T00:00:00Z")
 	await(2, entries)
 	c.until("nothing is pending", func() bool {
-		return strings.Contains(strings.Join(strings.Fields(c.command(t, true, "feed", "status")), " "), "shop 0 0 0 0s")
+		return strings.Contains(strings.Join(strings.Fields(c.ledgerCommand(t, true, "feed", "status")), " "), "shop 0 0 0 0s")
 	})
 	c.do(0, "GET", "/metrics", "").shows(t, `stockd_feed_webhook_requests_total{result="delivered",webhook="shop"}`)
 	for _, args := range [][]string{{"replay", "shop"}, {"replay", "shop", "--after", "7"}, {"disable"},
 		{"replay", "other", "--after", entries[0].Cursor}, {"forget", "other"}} {
-		t.Log(c.command(t, false, append([]string{"feed"}, args...)...))
+		t.Log(c.ledgerCommand(t, false, append([]string{"feed"}, args...)...))
 	}
-	c.command(t, true, "feed", "forget", "shop")
-	if out := c.command(t, true, "feed", "status", "--json"); strings.Contains(out, "shop") {
+	c.ledgerCommand(t, true, "feed", "forget", "shop")
+	if out := c.ledgerCommand(t, true, "feed", "status", "--json"); strings.Contains(out, "shop") {
 		t.Errorf("the status has a forgotten webhook: %s", out)
 	}
 }
