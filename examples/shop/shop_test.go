@@ -127,7 +127,8 @@ func (c customer) buy(ctx context.Context, field, value string) (bool, error) {
 
 func (d *deployment) call(method, path string, body, into any) {
 	d.t.Helper()
-	if _, _, err := d.operator.Do(d.t.Context(), client.Call{Method: method, Path: path, Body: body, Into: into}); err != nil {
+	call := client.Call{Method: method, Path: path, Body: body, Into: into}
+	if _, _, err := d.operator.Do(d.t.Context(), call); err != nil {
 		d.t.Fatal(err)
 	}
 }

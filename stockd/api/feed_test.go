@@ -253,7 +253,8 @@ func TestWebhookSurvivesKilledNode(t *testing.T) {
 	c.ledgerCommand(t, true, "feed", "replay", "shop", "--since", "2020-01-01T00:00:00Z")
 	await(2, entries)
 	c.until("nothing is pending", func() bool {
-		return strings.Contains(strings.Join(strings.Fields(c.ledgerCommand(t, true, "feed", "status")), " "), "shop 0 0 0 0s")
+		status := strings.Fields(c.ledgerCommand(t, true, "feed", "status"))
+		return strings.Contains(strings.Join(status, " "), "shop 0 0 0 0s")
 	})
 	c.do(0, "GET", "/metrics", "").shows(t, `stockd_feed_webhook_requests_total{result="delivered",webhook="shop"}`)
 	for _, args := range [][]string{{"replay", "shop"}, {"replay", "shop", "--after", "7"}, {"disable"},
