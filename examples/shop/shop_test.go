@@ -185,7 +185,7 @@ func (d *deployment) sellSeats() {
 	}
 	event, err := d.operator.Event(ctx, concert)
 	must(err)
-	_, err = d.operator.ChangeEvent(ctx, event, map[string]int{"hold_ttl_s": 5})
+	_, err = d.operator.ChangeEvent(ctx, event, map[string]int{"hold_ttl_s": 10})
 	must(err)
 	var customers []customer
 	var forms []string

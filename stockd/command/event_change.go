@@ -8,14 +8,13 @@ import (
 	"fmt"
 	"maps"
 	"net/http"
-	"regexp"
 	"slices"
 	"strings"
 
 	"ticketrush/client/shop"
 	"ticketrush/internal/venuetime"
-	"ticketrush/ledger/money"
 	"ticketrush/stockd/command/failure"
+	"ticketrush/stockd/internal/eventflags"
 	"ticketrush/stockd/textfile"
 )
 
@@ -142,14 +141,12 @@ func (e *eventChange) resolveTimes(zone string, change map[string]any) error {
 		}
 		at, err := venuetime.Parse(*text, zone)
 		if err != nil {
-			return fmt.Errorf("%s: %w", flagForField(field), err)
+			return fmt.Errorf("%s: %w", eventflags.ForField(field), err)
 		}
 		change[field] = at
 	}
 	return nil
 }
-
-var priceFlag = regexp.MustCompile(`^(.+/.+)=([^=+]+)(?:\+([^=+]+))?(?:\+([^=+]+))?$`)
 
 func (e *eventChange) addPrices(ev *shop.Event, change map[string]any) error {
 	var prices, removed []map[string]any
@@ -161,7 +158,7 @@ func (e *eventChange) addPrices(ev *shop.Event, change map[string]any) error {
 			}
 			text = sku + "/" + ev.Types[0] + "=" + amounts
 		}
-		price, err := parsePrice(ev, text)
+		price, err := eventflags.ParsePrice(ev, text)
 		if err != nil {
 			return err
 		}
@@ -169,50 +166,8 @@ func (e *eventChange) addPrices(ev *shop.Event, change map[string]any) error {
 		change["prices"] = prices
 	}
 	for _, text := range e.RemovePrice {
-		removed = append(removed, parsePriceKey(ev, text))
+		removed = append(removed, eventflags.ParsePriceKey(ev, text))
 		change["remove_prices"] = removed
 	}
 	return nil
-}
-
-// parsePrice parses a --price value into a request object with amounts in minor units.
-func parsePrice(ev *shop.Event, text string) (price map[string]any, err error) {
-	m := priceFlag.FindStringSubmatch(text)
-	if m == nil {
-		return nil, fmt.Errorf("--price %q: write category, ticket type and amount, as A/adult=89.50", text)
-	}
-	price = parsePriceKey(ev, m[1])
-	for i, part := range []string{"face", "fee", "tax"} {
-		if m[i+2] == "" {
-			continue
-		}
-		if price[part], err = parseStrictAmount(m[i+2], ev.Currency); err != nil {
-			return nil, fmt.Errorf("--price %q: %w", text, err)
-		}
-	}
-	return price, nil
-}
-
-// parsePriceKey splits CATEGORY/TYPE into a price category and a ticket type. Either name may itself contain slashes,
-// so the longest matching category is chosen.
-func parsePriceKey(ev *shop.Event, text string) map[string]any {
-	category, typ, _ := strings.Cut(text, "/")
-	for _, name := range ev.Categories {
-		if rest, ok := strings.CutPrefix(text, name+"/"); ok && len(name) > len(category) {
-			category, typ = name, rest
-		}
-	}
-	return map[string]any{"category": category, "type": typ}
-}
-
-// parseStrictAmount converts an amount such as 89.50 or 89,50 to minor currency units. It rejects more decimals than
-// the currency has, because "1,000" could mean one thousand.
-func parseStrictAmount(text, currency string) (minor int64, err error) {
-	plain := strings.Replace(strings.TrimSpace(text), ",", ".", 1)
-	_, decimals, _ := strings.Cut(plain, ".")
-	exponent, _ := money.Exponent(currency) // Parse reports an unknown currency
-	if minor, err = money.Parse(plain, currency); err != nil || minor < 0 || len(decimals) > exponent {
-		return 0, fmt.Errorf("%q is not an amount in %s: write it as %s", text, currency, money.Format(125000, currency))
-	}
-	return minor, nil
 }

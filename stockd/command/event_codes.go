@@ -13,6 +13,7 @@ import (
 
 	"ticketrush/client/shop"
 	"ticketrush/stockd/command/failure"
+	"ticketrush/stockd/internal/eventflags"
 	"ticketrush/stockd/table"
 	"ticketrush/stockd/textfile"
 )
@@ -89,7 +90,7 @@ func (c *codesCreate) discount(currency string) (d *shop.Discount, err error) {
 	}
 	d = &shop.Discount{Types: c.DiscountType}
 	if percent, ok := strings.CutSuffix(c.Discount, "%"); !ok {
-		d.Amount, err = parseStrictAmount(c.Discount, currency)
+		d.Amount, err = eventflags.ParseAmount(c.Discount, currency)
 	} else if d.Percent, err = strconv.Atoi(strings.TrimSpace(percent)); err != nil {
 		err = errors.New("write a whole percentage, as 15%")
 	}

@@ -6,13 +6,12 @@ import (
 	"fmt"
 	"io"
 	"maps"
-	"strconv"
-	"strings"
 	"text/tabwriter"
 
 	"ticketrush/client/shop"
 	"ticketrush/ledger/money"
 	"ticketrush/stockd/command/failure"
+	"ticketrush/stockd/internal/eventflags"
 	"ticketrush/stockd/internal/stocklist"
 )
 
@@ -68,29 +67,9 @@ func (e *eventCreate) fromStockList(ctx context.Context, con console, file []byt
 	}
 	ev, err := send(ctx, body)
 	if err != nil {
-		return replacePointersWithLines(err, e.File, items)
+		return eventflags.NameLines(err, e.File, items)
 	}
 	return e.print(con, &ev)
-}
-
-// replacePointersWithLines rewrites the field errors in an API problem to name the lines of a stock list, or flags.
-func replacePointersWithLines(err error, file string, items []stocklist.Item) error {
-	p, ok := errors.AsType[*shop.Problem](err)
-	if !ok {
-		return err
-	}
-	for i := range p.Errors {
-		at := &p.Errors[i].Pointer
-		parts := append(strings.Split(*at, "/"), "", "", "")
-		if parts[1] != "stock" {
-			*at = flagForField(parts[1])
-		} else if n, err := strconv.Atoi(parts[2]); err == nil && n >= 0 && n < len(items) {
-			*at = fmt.Sprintf("%s, line %d, %s", file, items[n].Line, strings.Replace(parts[3], "face", "price", 1))
-		} else {
-			*at = file
-		}
-	}
-	return p
 }
 
 // printStock prints the SKUs of a sale of goods with their quantities and prices.

@@ -20,6 +20,7 @@ import (
 	"ticketrush/ledger/money"
 	"ticketrush/stockd/chart"
 	"ticketrush/stockd/command/failure"
+	"ticketrush/stockd/internal/eventflags"
 )
 
 // eventFlags holds the flags that describe an event created from a seat map rather than from JSON.
@@ -65,7 +66,7 @@ func (e *eventCreate) fromSheet(ctx context.Context, con console, file []byte) e
 	body["open"], body["categories"] = e.Open, hall.Categories
 	ev, err := api.CheckEvent(ctx, body)
 	if err != nil {
-		return replacePointersWithFlags(err)
+		return eventflags.NameFlags(err)
 	}
 	con.printNotes(hall.Warnings, false)
 	fmt.Fprintf(con.out, "%s: %d seats, %d standing areas\n", filepath.Base(e.File), hall.Seats, hall.Areas)
@@ -76,7 +77,7 @@ func (e *eventCreate) fromSheet(ctx context.Context, con console, file []byte) e
 		delete(body, "categories")
 		body["chart"] = hall.ID
 		if ev, err = api.CreateEvent(ctx, body); err != nil {
-			return replacePointersWithFlags(err)
+			return eventflags.NameFlags(err)
 		}
 	}
 	return e.print(con, &ev)
@@ -112,7 +113,7 @@ func (f *eventFlags) commonFields() (map[string]any, error) {
 		}
 		at, err := venuetime.Parse(text, f.TimeZone)
 		if err != nil {
-			return nil, fmt.Errorf("%s: %w", flagForField(member), err)
+			return nil, fmt.Errorf("%s: %w", eventflags.ForField(member), err)
 		}
 		body[member] = at
 	}
@@ -133,7 +134,7 @@ func (f *eventFlags) addPrices(categories []string, body map[string]any) error {
 		if at > 0 && (slices.Contains(categories, text[:at]) || !strings.Contains(text, "/")) {
 			text = text[:at] + "/adult" + text[at:]
 		}
-		price, err := parsePrice(ev, text)
+		price, err := eventflags.ParsePrice(ev, text)
 		if err != nil {
 			return err
 		}
@@ -156,22 +157,4 @@ var (
 func makeSlug(name, start string) string {
 	plain := accents.ReplaceAllString(norm.NFKD.String(strings.ReplaceAll(strings.ToLower(name), "ß", "ss")), "")
 	return strings.Trim(notSlug.ReplaceAllString(fmt.Sprintf("%.50s %.10s", plain, start), "-"), "-")
-}
-
-func flagForField(member string) string {
-	return "--" + strings.NewReplacer("_", "-", "prices", "price", "types", "price", "limits", "limit").Replace(member)
-}
-
-// replacePointersWithFlags rewrites the field errors in an API problem to name flags instead of JSON pointers.
-func replacePointersWithFlags(err error) error {
-	p, ok := errors.AsType[*shop.Problem](err)
-	if !ok {
-		return err
-	}
-	for i := range p.Errors {
-		if parts := strings.Split(p.Errors[i].Pointer, "/"); len(parts) > 1 {
-			p.Errors[i].Pointer = flagForField(parts[1])
-		}
-	}
-	return p
 }
