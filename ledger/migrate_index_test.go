@@ -1,8 +1,12 @@
 package ledger_test
 
 import (
+	"os"
 	"testing"
 
+	"github.com/pressly/goose/v3"
+
+	"ticketrush/internal/testkit"
 	"ticketrush/ledger"
 )
 
@@ -10,14 +14,23 @@ import (
 // constraint against double reversals.
 func TestRetriedMigrationRebuildsInvalidIndex(t *testing.T) {
 	t.Parallel()
-	dsn := database(t).DSN
-	b := newBench(t, dsn)
-	b.exec(`ALTER TABLE ledger.transfers ADD CONSTRAINT transfers_reverses_key UNIQUE (reverses)`)
-	b.exec(`UPDATE pg_index SET indisvalid = false, indisready = false
-		WHERE indexrelid = 'ledger.transfers_reverses'::regclass`)
-	b.exec(`DELETE FROM goose_db_version WHERE version_id = 41`)
+	dsn := testkit.EmptyDatabase(t).DSN
+	db := openPlain(t, dsn)
+	steps, err := goose.NewProvider(goose.DialectPostgres, db, os.DirFS("migrations"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if _, err := steps.UpTo(t.Context(), 40); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := db.Exec(`CREATE UNIQUE INDEX transfers_reverses ON ledger.transfers (reverses);
+		UPDATE pg_index SET indisvalid = false, indisready = false
+		 WHERE indexrelid = 'ledger.transfers_reverses'::regclass`); err != nil {
+		t.Fatal(err)
+	}
 	if _, err := ledger.Migrate(t.Context(), dsn); err != nil {
 		t.Fatal(err)
 	}
-	b.wantCount(1, `pg_index WHERE indexrelid = 'ledger.transfers_reverses'::regclass AND indisvalid AND indisunique`)
+	newBench(t, dsn).wantCount(1,
+		`pg_index WHERE indexrelid = 'ledger.transfers_reverses'::regclass AND indisvalid AND indisunique`)
 }

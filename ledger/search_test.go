@@ -37,7 +37,7 @@ func TestSearchReadsByKey(t *testing.T) {
 			{db.SearchPayment, "pi_7", "{1}", "51"}, {db.SearchSeats, "{1}", "{7}", "51"},
 			{db.OrdersFound, "{" + id + "}", "{1}", "51"}, {db.ContactGet, id},
 			{db.ContactsInsert, "{" + id + "}", "{x}", "{t}", `{"{}"}`},
-			{db.ContactsExpire, "500", "2000-01-01"}, {db.ContactsReview, "2000-01-01", "500"},
+			{db.ContactsExpire, "2000-01-01", "500"}, {db.ContactsReview, "2000-01-01", "500"},
 		} {
 			args := ""
 			for _, arg := range q[1:] {

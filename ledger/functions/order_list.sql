@@ -38,7 +38,7 @@ BEGIN
         v_ranges := ARRAY['reference = $3'];
     ELSE
         v_ranges := ARRAY(SELECT 'event = $1 AND state = ' || n.state FROM ledger.order_states n
-                           WHERE p_state IN (0, n.state));
+                           WHERE n.state = coalesce(nullif(p_state, 0), n.state));
     END IF;
     EXECUTE format($q$
         SELECT ARRAY(SELECT o.id FROM (SELECT * FROM (%s) u ORDER BY created_at DESC, id DESC OFFSET 0) o

@@ -30,7 +30,7 @@ type settlementCommand struct {
 type settlementImport struct {
 	ledgerFlags
 	File     string `arg:"" type:"path" help:"A CSV or xlsx file: an itemised Stripe report, or a table with the columns in docs/finance/settlements.md."`
-	Provider string `help:"The file's provider: ${providers}, or an external provider that is configured or has payments. Default: detected from the report's format, otherwise sandbox if no other provider is in use."`
+	Provider string `default:"" help:"The file's provider: ${providers}, or an external provider that is configured or has payments. Default: detected from the report's format, otherwise sandbox if no other provider is in use."`
 	TimeZone string `placeholder:"ZONE" help:"Time zone of a Stripe report whose times are not in UTC, such as Europe/Berlin."`
 }
 
