@@ -28,6 +28,13 @@ type remainder struct {
 	*pool
 	free, run int32
 	taken     bool // whether any of it is reserved for an earlier visitor
+	unclaimed bool // see pool.unclaimed
+}
+
+// reservable reports whether any of the stock may be set aside for a visitor. Unclaimed stock is set aside only for
+// visitors who have retried. Otherwise a stream of clients that never retry would keep it off sale.
+func (p *remainder) reservable(o *waiter) bool {
+	return p.free > 0 && (o.retried || !p.unclaimed) && !o.rejectedBy(p.pool) && p.serves(&o.Wish)
 }
 
 // decide determines whether the visitor at the given waitlist index may try a hold. It reserves stock for each earlier
@@ -37,7 +44,8 @@ func (l *Waitlist) decide(now time.Time, p *waiter, at int) Turn {
 	free := uint64(0) // mask of categories with free stock
 	for _, part := range l.pools {
 		if part.free > 0 {
-			l.remaining = append(l.remaining, remainder{pool: part, free: part.free, run: part.run})
+			l.remaining = append(l.remaining,
+				remainder{pool: part, free: part.free, run: part.run, unclaimed: part.unclaimed(now)})
 			free |= part.categories
 		}
 	}
@@ -89,7 +97,7 @@ func (l *Waitlist) reserve(o *waiter) bool {
 	all := int32(0)
 	for i := range l.remaining {
 		p := &l.remaining[i]
-		if p.free <= 0 || o.rejectedBy(p.pool) || !p.serves(&o.Wish) || !p.adjacent(&o.Wish) {
+		if !p.reservable(o) || !p.adjacent(&o.Wish) {
 			continue
 		}
 		all += p.free
@@ -106,7 +114,7 @@ func (l *Waitlist) reserve(o *waiter) bool {
 	}
 	need := o.Wish.Quantity
 	for i := range l.remaining {
-		if p := &l.remaining[i]; need > 0 && p.free > 0 && !o.rejectedBy(p.pool) && p.serves(&o.Wish) {
+		if p := &l.remaining[i]; need > 0 && p.reservable(o) {
 			n := min(need, p.free)
 			p.free, p.taken, need = p.free-n, true, need-n
 		}

@@ -20,7 +20,8 @@
 //   - Seats that are too far apart for a party are not reserved for it, and it may not try their segment. Single
 //     seats thus stay on sale, and rapid polling cannot catch a return before the waitlist sees it.
 //   - The first visitor may always try, regardless of the counts, so wrong counts never stop a sale. An absent
-//     visitor delays others for at most Present.
+//     visitor delays others for at most Present. So do all visitors who never retry, taken together: stock that has
+//     been free for that long is no longer reserved for them.
 //   - A visitor who lets such a hold end unpaid moves to the end of the waitlist.
 //   - AskersMax bounds memory use.
 //

@@ -2,6 +2,7 @@ package returns
 
 import (
 	"slices"
+	"time"
 
 	"ticketrush/stockd/stock"
 )
@@ -34,7 +35,17 @@ type pool struct {
 	area       bool
 	categories uint64
 	free, run  int32
-	returned   uint64 // sequence number of the latest return to this pool
+	returned   uint64    // sequence number of the latest return to this pool
+	offered    time.Time // of the first decision after that return; zero until then
+}
+
+// unclaimed reports whether the pool's free stock has been on offer for longer than Present. Every visitor who was
+// waiting when it was returned has then retried or left.
+func (p *pool) unclaimed(now time.Time) bool {
+	if p.offered.IsZero() {
+		p.offered = now
+	}
+	return now.Sub(p.offered) > Present
 }
 
 func (l *Waitlist) addSegments(places []Place) {
@@ -86,7 +97,7 @@ func (l *Waitlist) Report(r Report) {
 func (l *Waitlist) adjustFree(p *pool, by int32) {
 	if p.free += by; by > 0 {
 		l.returns++
-		p.returned = l.returns
+		p.returned, p.offered = l.returns, time.Time{}
 	}
 }
 

@@ -63,6 +63,7 @@ type waiter struct {
 	demotion uint64 // sequence number of the last unpaid hold; sorts before rank; 0 for none
 	lastSeen time.Time
 	waiting  bool      // whether the visitor was turned down and still has no hold
+	retried  bool      // whether the visitor has made another request since joining
 	heldAt   time.Time // when the visitor got a hold after lastSeen; zero if they did not
 	rejections
 }
@@ -105,7 +106,9 @@ func compareWaiters(a, b *waiter) int {
 
 // requestAttempt records a visitor's request and decides whether they may try a hold now.
 func (l *Waitlist) requestAttempt(now time.Time, a Asker) Turn {
+	known := l.waiters[a.Tid] != nil
 	p, at := l.entryOf(now, a)
+	p.retried = known
 	t := l.decide(now, p, at)
 	if t.Allowed {
 		p.recordAttempt(l.returns, t.Segments)

@@ -98,6 +98,21 @@ func TestAbsentVisitorsAreSkipped(t *testing.T) {
 	}
 }
 
+// Visitors who make one request and leave must not keep a returned ticket off sale for as long as more of them arrive.
+func TestVisitorsWhoNeverRetryCannotBlockStock(t *testing.T) {
+	t.Parallel()
+	one := Request{Categories: 1, Quantity: 1}
+	l := newTestWaitlist()
+	l.send(0, 10, Refused, one)
+	l.setFree(1, 1)
+	checkTurn(t, "after the return", l.send(time.Second, 11, Asks, one), false, 2)
+	checkTurn(t, "20 s later", l.send(21*time.Second, 12, Asks, one), false, 3)
+	checkTurn(t, "40 s later", l.send(41*time.Second, 13, Asks, one), true, 2, 1)
+
+	l.send(42*time.Second, 12, Asks, one)
+	checkTurn(t, "behind a visitor who retries", l.send(43*time.Second, 13, Asks, one), false, 2)
+}
+
 // A visitor whose hold ends unpaid moves to the end. A visitor who paid keeps their position for another hold.
 func TestUnpaidHoldDemotesVisitor(t *testing.T) {
 	t.Parallel()
