@@ -29,7 +29,8 @@ type request struct {
 // problem is an error response of the API.
 type problem struct {
 	Type, Title, Detail, Reason string
-	Status                      int
+	Status, Position            int
+	NextAsk                     int `json:"next_ask_s"`
 }
 
 func (p *problem) Error() string { return fmt.Sprintf("%d %s: %s", p.Status, p.Type, p.Detail) }

@@ -45,7 +45,11 @@ func (s *shop) reserve(w http.ResponseWriter, r *http.Request) {
 		body:   map[string]any{"items": items, "buyer": map[string]string{"account": customer}, "reference": number},
 		into:   &hold,
 	}); err != nil {
-		showError(w, err)
+		if p, ok := errors.AsType[*problem](err); ok && p.Type == "/problems/all-held" {
+			showWaitlist(w, r, p)
+		} else {
+			showError(w, err)
+		}
 		return
 	}
 	p := &purchase{Number: number, State: reserved, Hold: hold.ID, HoldToken: hold.Token, Refunded: map[string]int64{}}

@@ -1,12 +1,14 @@
 package main
 
 import (
+	"cmp"
 	"embed"
 	"errors"
 	"fmt"
 	"html/template"
 	"log/slog"
 	"net/http"
+	"strconv"
 	"sync/atomic"
 
 	standardwebhooks "github.com/standard-webhooks/standard-webhooks/libraries/go"
@@ -61,6 +63,15 @@ func show(w http.ResponseWriter, status int, page string, data any) {
 	if err := pages.ExecuteTemplate(w, page, data); err != nil {
 		slog.Warn("cannot send a page", "page", page, "error", err)
 	}
+}
+
+// showWaitlist shows a page that submits the customer's form again. Retrying keeps their position on the waitlist for
+// items that other customers' holds release.
+func showWaitlist(w http.ResponseWriter, r *http.Request, p *problem) {
+	seconds := cmp.Or(p.NextAsk, 5)
+	w.Header().Set("Retry-After", strconv.Itoa(seconds))
+	show(w, http.StatusTooManyRequests, "waitlist",
+		map[string]any{"Position": p.Position, "Seconds": seconds, "Form": r.PostForm})
 }
 
 // showError explains a rejection to the customer, such as "Sold out".

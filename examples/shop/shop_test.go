@@ -85,7 +85,14 @@ type customer struct {
 
 // enter sends a customer through the waiting room.
 func (d *deployment) enter(ctx context.Context, n int, transport *http.Transport) (customer, error) {
-	c := customer{client.New(client.Options{URL: d.URL(), Transport: transport}), fmt.Sprintf("c%d@example.org", n)}
+	retry := func(a client.Answer) (time.Duration, bool) {
+		if a.Status == http.StatusTooManyRequests {
+			a.Took = 0 // the waitlist page submits its form again for as long as it takes
+		}
+		return client.Retry(a)
+	}
+	c := customer{client.New(client.Options{URL: d.URL(), Transport: transport, Retry: retry}),
+		fmt.Sprintf("c%d@example.org", n)}
 	return c, c.Enter(ctx, room, nil)
 }
 
