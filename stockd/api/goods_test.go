@@ -137,15 +137,19 @@ func goodsHaveNoDateOrTickets(t *testing.T, c *ownShopTest) {
 
 func basketIsAllOrNothing(t *testing.T, c *ownShopTest) {
 	const basket = `{"sku":"EU42","quantity":2},{"sku":"EU43/W","quantity":1}`
+	c.do(0, "GET", c.path+"/report?by=category", "", bearerKey(opsKey)).shows(t, `{"key":"EU42","seats":3,"held":0`)
 	order, _ := c.buy(basket, "1")
 	if len(order.Lines) != 3 || order.Lines[2].SKU != "EU43/W" || order.Total != 2*16660+14900 {
 		t.Errorf("%+v", order)
 	}
 	c.awaitCounts("[{EU42 1} {EU43/W 1}]")
-	for _, items := range []string{basket, `{"sku":"EU42"},{"sku":"EU43/W","quantity":2}`} {
-		if r := c.do(1, "POST", c.path+"/holds", `{"items":[`+items+`]}`, c.shop); r.status != http.StatusConflict {
-			t.Errorf("%s: %s", items, r.text)
-		}
+	for items, sku := range map[string]string{basket: "EU42", `{"sku":"EU43/W","quantity":2}`: "EU43/W",
+		`{"sku":"EU42"},{"sku":"EU43/W","quantity":2}`: "EU43/W"} {
+		c.until("the rejection has the current counts of "+sku, func() bool {
+			r := c.do(1, "POST", c.path+"/holds", `{"items":[`+items+`]}`, c.shop).want(t, 409, "all-held")
+			return strings.Contains(r.text, `{"sku":"`+sku+`","requested":2,"free":1,"held":0}`) &&
+				strings.Contains(r.text, sku+": 2 requested, 1 free and 0 held.")
+		})
 		c.awaitFree(3)
 	}
 	c.buy(`{"sku":"EU42"},{"sku":"EU43/W"}`, "2")

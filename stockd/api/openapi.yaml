@@ -3989,6 +3989,17 @@ components:
         next_ask_s: {type: integer, description: 'Beside position: after how many seconds to send the hold again. Whoever does not for 30 seconds loses the place.', minimum: 1}
         free: {type: integer, description: Places that could move.}
         least_capacity: {type: integer, description: The lowest capacity that the area can have now.}
+        shortages:
+          type: array
+          description: 'all-held, sold-out: in a sale of goods, the SKUs of which too few units are free. The counts may lag by a moment.'
+          items:
+            type: object
+            required: [sku, requested, free, held]
+            properties:
+              sku: {type: string}
+              requested: {type: integer}
+              free: {type: integer}
+              held: {type: integer, description: 'Units that are held or being paid for, and may still be released.'}
         largest_run: {type: integer, description: 'not-together: the largest party that would sit together.', minimum: 0}
         dimension: {type: string, description: 'limit-reached: what the limit counts by.', enum: [tid, account, document, code, code_buyer]}
         limit: {type: integer, description: limit-reached}

@@ -60,9 +60,13 @@ func (s *Server) ReportEvent(w http.ResponseWriter, r *http.Request) error {
 	}
 	by := cmp.Or(r.URL.Query().Get("by"), "status")
 	sums := report{rows: []ReportRow{}, at: map[string]int{}}
-	switch by {
+	grouping := by
+	if by == "category" && ev.Settings.Goods {
+		grouping = "section" // a SKU is both, and only a section's row counts the free units
+	}
+	switch grouping {
 	case "status", "section", "segment":
-		err = s.reportSegments(r.Context(), ev, by, &sums)
+		err = s.reportSegments(r.Context(), ev, grouping, &sums)
 	case "category", "type":
 		err = s.reportTariffs(r.Context(), ev, by, &sums)
 	case "allocation":

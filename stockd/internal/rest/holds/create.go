@@ -130,7 +130,11 @@ func (s *Server) placeHold(ctx context.Context, ev *rest.Event, want placement.R
 	if err != nil {
 		return holdResult{}, err
 	}
-	return heldOrProblem(ev, result)
+	done, err := heldOrProblem(ev, result)
+	if code := result.Answer.Code; ev.Settings.Goods && (code == stock.CodeAllHeld || code == stock.CodeSoldOut) {
+		err = s.withShortages(problem.From(err), ev, &want)
+	}
+	return done, err
 }
 
 // replayHold returns the result of an earlier request with the caller's idempotency key. If there was no such request,
