@@ -9,7 +9,6 @@ import (
 	"net/http"
 	"net/url"
 	"os"
-	"path/filepath"
 	"strconv"
 	"time"
 
@@ -37,9 +36,6 @@ func deploy(ctx context.Context, o demo.Options, webhookURL string) (*shop, *dem
 	context.AfterFunc(ctx, func() { _ = os.Remove(secrets.Name()) })
 	if _, err := fmt.Fprintf(secrets, "shop=%s\n", secret); errors.Join(err, secrets.Close()) != nil {
 		return nil, nil, fmt.Errorf("cannot write %s", secrets.Name())
-	}
-	if o.Caddyfile, err = filepath.Abs(o.Caddyfile); err != nil { // Caddy runs in another directory
-		return nil, nil, err
 	}
 	o.NodeSettings = func(int) map[string]string { // additions to stockd.toml
 		return map[string]string{

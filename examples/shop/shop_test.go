@@ -9,6 +9,7 @@ import (
 	"net/http/httptest"
 	"net/url"
 	"os"
+	"path/filepath"
 	"regexp"
 	"strings"
 	"sync/atomic"
@@ -61,8 +62,12 @@ func startDeployment(t *testing.T) *deployment {
 		panic(http.ErrAbortHandler) // closes the connection without a response
 	}))
 	t.Cleanup(receiver.Close)
-	var err error
-	d.shop, d.Demo, err = deploy(t.Context(), demo.Options{Executable: testkit.Stockd(t), Caddy: os.Args[0],
+	here, _ := os.Getwd()
+	stockd, err := filepath.Rel(here, testkit.Stockd(t)) // relative, like the defaults of the flags
+	if err != nil {
+		t.Fatal(err)
+	}
+	d.shop, d.Demo, err = deploy(t.Context(), demo.Options{Executable: stockd, Caddy: os.Args[0],
 		Caddyfile: "Caddyfile", Rate: 500, MaxActive: 200}, receiver.URL)
 	if err != nil {
 		t.Fatal(err)

@@ -44,6 +44,9 @@ const (
 // Start starts the deployment and returns when it is ready. If a step fails or ctx is done first, Start stops
 // everything that it has started.
 func Start(ctx context.Context, o Options) (*Demo, error) {
+	if err := o.resolvePaths(); err != nil {
+		return nil, err
+	}
 	o = o.withDefaults()
 	if err := o.checkFiles(); err != nil {
 		return nil, err

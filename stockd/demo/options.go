@@ -8,6 +8,7 @@ import (
 	"io"
 	"net/http"
 	"os"
+	"path/filepath"
 	"time"
 )
 
@@ -123,6 +124,20 @@ func (o Options) withDefaults() Options {
 		o.Out = io.Discard
 	}
 	return o
+}
+
+// resolvePaths makes relative paths absolute, because child processes run in the demo's directory. A program's name
+// without a directory is left for the search in PATH.
+func (o *Options) resolvePaths() (err error) {
+	for _, path := range []*string{&o.Executable, &o.Caddy, &o.Caddyfile} {
+		if *path == "" || path == &o.Executable && filepath.Base(*path) == *path {
+			continue
+		}
+		if *path, err = filepath.Abs(*path); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // checkFiles returns an error if the Caddy binary or the Caddyfile does not exist.

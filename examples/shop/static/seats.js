@@ -2,8 +2,13 @@
 const form = /** @type {HTMLFormElement} */ (document.querySelector('#seats'));
 const field = /** @type {HTMLInputElement} */ (form.querySelector('[name="items"]'));
 const button = /** @type {HTMLButtonElement} */ (form.querySelector('button'));
+const map = form.querySelector('ticketrush-map');
 
-form.querySelector('ticketrush-map')?.addEventListener('change', (event) => {
+// Freeze the selection, or the map would remove the seats as soon as the hold takes them.
+form.addEventListener('submit', () => map?.setAttribute('disabled', ''));
+window.addEventListener('pageshow', () => map?.removeAttribute('disabled'));
+
+map?.addEventListener('change', (event) => {
   const {items} = /** @type {CustomEvent<{items: object[]}>} */ (event).detail;
   field.value = JSON.stringify(items);
   button.disabled = items.length === 0;
