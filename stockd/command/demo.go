@@ -1,38 +1,38 @@
 package command
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"time"
 
-	"ticketrush/charts"
-	"ticketrush/client/shop"
 	"ticketrush/stockd/command/failure"
 	"ticketrush/stockd/demo"
+	"ticketrush/stockd/internal/demosetup"
 	"ticketrush/stockd/rush"
 )
 
 type demoCommand struct {
-	Rush         bool          `help:"After startup, simulate a crowd, reconcile, print the results and exit. The exit code is 0 only if all checks pass."`
-	Bots         bool          `help:"With --rush: add one bot for every four fans, and report how the bots fared."`
-	Nodes        int           `default:"3" help:"Number of nodes, 1 to 16 (${default})."`
-	Caddy        string        `type:"path" help:"The Caddy binary built by ./xcaddy.sh. Default: caddy next to this program, or bin/caddy."`
-	Caddyfile    string        `type:"path" help:"Caddy's configuration. Default: the demo's Caddyfile in the working directory, this program's directory or its parent; otherwise the embedded copy."`
-	HTTPPort     int           `default:"8080" help:"Caddy's HTTP port; if it is in use, the next free one (${default})."`
-	HTTPSPort    int           `default:"8443" help:"Caddy's HTTPS port; if it is in use, the next free one (${default})."`
-	APIPort      int           `default:"7101" help:"First of the nodes' API ports (${default})."`
-	GossipPort   int           `default:"7201" help:"First of the nodes' gossip ports (${default})."`
-	InternalPort int           `default:"7301" help:"First of the nodes' internal ports (${default})."`
-	SitePort     int           `default:"7401" help:"The shop's port behind Caddy (${default})."`
-	Rate         int           `default:"120" help:"Visitors that the waiting room admits per second (${default})."`
-	MaxActive    int           `default:"600" help:"Maximum number of admitted visitors at a time (${default})."`
-	Pass         time.Duration `help:"TTL of a pass. Default: as in the Caddyfile, or 1m with --rush and no --caddyfile."`
-	NoMail       bool          `help:"Run without the test mailbox; the shop sends no mail."`
-	NoEdge       bool          `hidden:"" help:"Run without Caddy; the shop and the simulated crowd call a node directly."`
+	Rush         bool              `help:"After startup, simulate a crowd, reconcile, print the results and exit. The exit code is 0 only if all checks pass."`
+	Bots         bool              `help:"With --rush: add one bot for every four fans, and report how the bots fared."`
+	Nodes        int               `default:"3" help:"Number of nodes, 1 to 16 (${default})."`
+	Caddy        string            `type:"path" help:"The Caddy binary built by ./xcaddy.sh. Default: caddy next to this program, or bin/caddy."`
+	Caddyfile    string            `type:"path" help:"Caddy's configuration. Default: the demo's Caddyfile in the working directory, this program's directory or its parent; otherwise the embedded copy."`
+	HTTPPort     int               `default:"8080" help:"Caddy's HTTP port; if it is in use, the next free one (${default})."`
+	HTTPSPort    int               `default:"8443" help:"Caddy's HTTPS port; if it is in use, the next free one (${default})."`
+	APIPort      int               `default:"7101" help:"First of the nodes' API ports (${default})."`
+	GossipPort   int               `default:"7201" help:"First of the nodes' gossip ports (${default})."`
+	InternalPort int               `default:"7301" help:"First of the nodes' internal ports (${default})."`
+	SitePort     int               `default:"7401" help:"The shop's port behind Caddy (${default})."`
+	Rate         int               `default:"120" help:"Visitors that the waiting room admits per second (${default})."`
+	MaxActive    int               `default:"600" help:"Maximum number of admitted visitors at a time (${default})."`
+	Pass         time.Duration     `help:"TTL of a pass. Default: as in the Caddyfile, or 1m with --rush and no --caddyfile."`
+	NoMail       bool              `help:"Run without the test mailbox; the shop sends no mail."`
+	NoEdge       bool              `hidden:"" help:"Run without Caddy; the shop and the simulated crowd call a node directly."`
+	Set          map[string]string `mapsep:"none" placeholder:"NAME=VALUE" help:"A setting for all nodes, with its value as in stockd.toml and absolute paths. Repeatable."`
 	crowdFlags
 }
 
@@ -124,81 +124,21 @@ func (c *demoCommand) options(con console) (demo.Options, error) {
 	if pass == 0 && c.Rush && c.Caddyfile == "" {
 		pass = rushPass
 	}
+	settings := map[string]string{"external_providers": `["shop"]`, "feed": "true"}
+	maps.Copy(settings, c.Set)
 	return demo.Options{
 		Pass:        pass,
 		RoomOptions: room, Executable: executable, NoEdge: c.NoEdge, Rate: c.Rate, MaxActive: c.MaxActive, Nodes: c.Nodes,
-		Out: con.err, Room: "demo", Event: "arena", Setup: putArenaOnSale, Mail: !c.NoMail,
-		Caddy: findExecutable(c.Caddy, filepath.Join(here, "caddy"), "bin/caddy"),
-		Caddyfile: findCaddyfile(c.Caddyfile, "Caddyfile", filepath.Join(here, "Caddyfile"),
+		Out: con.err, Room: "demo", Event: "arena", Setup: demosetup.PutArenaOnSale, Mail: !c.NoMail,
+		Caddy: demosetup.FindExecutable(c.Caddy, filepath.Join(here, "caddy"), "bin/caddy"),
+		Caddyfile: demosetup.FindCaddyfile(c.Caddyfile, "Caddyfile", filepath.Join(here, "Caddyfile"),
 			filepath.Join(here, "..", "Caddyfile")),
-		NodeSettings: func(int) map[string]string {
-			return map[string]string{"external_providers": `["shop"]`, "feed": "true"}
-		},
+		NodeSettings: func(int) map[string]string { return settings },
 		Ports: demo.Ports{
 			HTTP: c.HTTPPort, HTTPS: c.HTTPSPort, Site: c.SitePort, API: run(c.APIPort), Gossip: run(c.GossipPort),
 			Internal: run(c.InternalPort),
 		},
 	}, nil
-}
-
-// findExecutable returns the explicitly named path, if it is not empty. Otherwise it returns the absolute path of the
-// first candidate that exists, or the first candidate unchanged if none exists.
-func findExecutable(named string, others ...string) string {
-	if named != "" {
-		return named
-	}
-	for _, path := range others {
-		if abs, err := filepath.Abs(path); err == nil {
-			if _, err := os.Stat(abs); err == nil {
-				return abs
-			}
-		}
-	}
-	return others[0]
-}
-
-// findCaddyfile returns the explicitly named path, if it is not empty. Otherwise it returns the absolute path of the
-// first candidate that is a demo Caddyfile, recognised by its use of $HTTP_PORT, or "" if there is none.
-func findCaddyfile(named string, others ...string) string {
-	if named != "" {
-		return named
-	}
-	for _, path := range others {
-		text, err := os.ReadFile(path)
-		if abs, absErr := filepath.Abs(path); err == nil && absErr == nil && bytes.Contains(text, []byte("{$HTTP_PORT")) {
-			return abs
-		}
-	}
-	return ""
-}
-
-// putArenaOnSale imports the sample arena and creates the demo's event through the API.
-func putArenaOnSale(ctx context.Context, place demo.SetupTarget) error {
-	api := shop.New(shop.Options{URL: place.API, Key: place.APIKey})
-	chart, err := api.ImportChart(ctx, charts.Arena, nil)
-	if err != nil {
-		return err
-	}
-	var prices []shop.Price
-	for category, face := range map[string]int64{"A": 12900, "B": 8900, "C": 6400, "D": 4200} {
-		for kind, face := range map[string]int64{"adult": face, "child": face / 2, "reduced": face * 3 / 4} {
-			prices = append(prices, shop.Price{Category: category, Type: kind, Face: face, Fee: 350, Tax: face * 7 / 107})
-		}
-	}
-	zone, err := time.LoadLocation("Europe/Copenhagen")
-	if err != nil {
-		return err
-	}
-	year, month, day := time.Now().In(zone).AddDate(0, 2, 0).Date()
-	starts := time.Date(year, month, day, 19, 30, 0, 0, zone)
-	_, err = api.CreateEvent(ctx, map[string]any{
-		"slug": place.Event, "name": "Northern Lights: the last night of the tour",
-		"chart": chart.ID, "venue": "Harbour Arena", "room": place.Room,
-		"starts_at": starts, "ends_at": starts.Add(3 * time.Hour), "time_zone": zone.String(),
-		"currency": "EUR", "types": []string{"adult", "child", "reduced"}, "prices": prices,
-		"hold_ttl_s": 600, "max_hold_ttl_s": 1200, "limits": map[string]int{"tid": 6}, "open": true,
-	})
-	return err
 }
 
 type sweepCommand struct {

@@ -42,7 +42,8 @@ func runDemo(ctx context.Context, t *testing.T) (ready chan demo.Ready, ended ch
 	testkit.NeedPostgres(t)
 	out := &readyWriter{line: make(chan demo.Ready, 1)}
 	errs, ended = new(bytes.Buffer), make(chan int, 1)
-	go func() { ended <- run(ctx, []string{"demo", "--no-edge", "--nodes", "2"}, console{out: out, err: errs}) }()
+	args := []string{"demo", "--no-edge", "--nodes", "2", "--set", `external_providers=["one", "two"]`}
+	go func() { ended <- run(ctx, args, console{out: out, err: errs}) }()
 	return out.line, ended, errs
 }
 
@@ -85,6 +86,10 @@ func TestConcurrentDemosCleanUp(t *testing.T) {
 		}
 	}
 	r := ready[0]
+	if text, err := os.ReadFile(filepath.Join(r.Logs, "..", "node-2.toml")); err != nil ||
+		!bytes.Contains(text, []byte(`external_providers = ["one", "two"]`)) {
+		t.Errorf("--set has not reached the node: %s, %v", text, err)
+	}
 	key := write(t, "key", r.APIKey+"\n")
 	code, out, errs := stockd(t, "rush", "--url", r.API[0], "--event", r.Event, "--room=-", "--api-key-file", key,
 		"--fans", "25", "--arrive", "1s", "--think", "20ms", "--visits", "1", "--late", "0",

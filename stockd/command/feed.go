@@ -62,9 +62,9 @@ func timeOrDash(t time.Time) string {
 
 type feedReplayCommand struct {
 	ledgerFlags
-	Webhook string    `arg:"" help:"The webhook's name."`
-	After   string    `xor:"from" required:"" placeholder:"CURSOR" help:"Send the entries after this cursor."`
-	Since   time.Time `xor:"from" required:"" placeholder:"TIME" help:"Send the retained entries from this time on, such as 2027-07-24T20:00:00Z."`
+	Webhook string `arg:"" help:"The webhook's name."`
+	After   string `xor:"from" required:"" placeholder:"CURSOR" help:"Send the entries after this cursor."`
+	Since   string `xor:"from" required:"" placeholder:"TIME" help:"Send the retained entries from this time on, such as 2027-07-24T20:00:00Z."`
 }
 
 // Run moves a webhook back in the feed. The nodes then send the entries.
@@ -87,8 +87,12 @@ func (f *feedReplayCommand) Run(ctx context.Context, con console) error {
 
 // position returns the number of the entry after which the replay starts.
 func (f *feedReplayCommand) position(ctx context.Context, db *ledger.DB) (int64, error) {
-	if !f.Since.IsZero() {
-		return db.FeedBefore(ctx, f.Since)
+	if f.Since != "" {
+		since, err := time.Parse(time.RFC3339, f.Since)
+		if err != nil {
+			return 0, failure.ByMisuse(fmt.Errorf("--since %q: want a time such as 2027-07-24T20:00:00Z", f.Since))
+		}
+		return db.FeedBefore(ctx, since)
 	}
 	after, err := feed.ParseCursor(f.After)
 	if err == nil {

@@ -5,6 +5,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"ticketrush/stockd/internal/demosetup"
 )
 
 // TestPackagedConfigIsValid checks that the packaged stockd.toml, with freshly created keys, fails only because
@@ -37,12 +39,12 @@ func TestDemoIgnoresUnrelatedCaddyfile(t *testing.T) {
 	t.Parallel()
 	foreign, own := write(t, "Caddyfile", "example.org\n"), write(t, "Caddyfile", ":{$HTTP_PORT:8080}\n")
 	for _, c := range []struct{ named, want string }{{"", own}, {"other", "other"}} {
-		if got := findCaddyfile(c.named, "/nowhere/Caddyfile", foreign, own); got != c.want {
-			t.Errorf("findCaddyfile(%q) = %q, want %q", c.named, got, c.want)
+		if got := demosetup.FindCaddyfile(c.named, "/nowhere/Caddyfile", foreign, own); got != c.want {
+			t.Errorf("FindCaddyfile(%q) = %q, want %q", c.named, got, c.want)
 		}
 	}
-	if got := findCaddyfile("", foreign); got != "" {
-		t.Errorf("findCaddyfile = %s, want the embedded Caddyfile", got)
+	if got := demosetup.FindCaddyfile("", foreign); got != "" {
+		t.Errorf("FindCaddyfile = %s, want the embedded Caddyfile", got)
 	}
 }
 
