@@ -147,8 +147,8 @@ func basketIsAllOrNothing(t *testing.T, c *ownShopTest) {
 		`{"sku":"EU42"},{"sku":"EU43/W","quantity":2}`: "EU43/W"} {
 		c.until("the rejection has the current counts of "+sku, func() bool {
 			r := c.do(1, "POST", c.path+"/holds", `{"items":[`+items+`]}`, c.shop).want(t, 409, "all-held")
-			return strings.Contains(r.text, `{"sku":"`+sku+`","requested":2,"free":1,"held":0}`) &&
-				strings.Contains(r.text, sku+": 2 requested, 1 free and 0 held.")
+			return strings.Contains(string(r.text), `{"sku":"`+sku+`","requested":2,"free":1,"held":0}`) &&
+				strings.Contains(string(r.text), sku+": 2 requested, 1 free and 0 held.")
 		})
 		c.awaitFree(3)
 	}
