@@ -37,7 +37,7 @@ UPDATE ledger.feed_webhooks SET busy_until = clock_timestamp() + make_interval(s
 
 -- name: WebhookRecord :exec
 SELECT ledger.webhook_record(@name::text, @lease::uuid, @sent::bigint, @stamp::bigint, @delivered::bigint[],
-    @failed::bigint[], @last_error::text, @pause::float8);
+    @failed::bigint[], @deferred::bigint[], @last_error::text, @pause::float8);
 
 -- name: WebhookReplay :one
 SELECT ledger.webhook_replay(@name::text, @after::bigint)::bigint;

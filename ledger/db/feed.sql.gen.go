@@ -155,7 +155,7 @@ func (q *Queries) WebhookClaim(ctx context.Context, arg WebhookClaimParams) (jso
 
 const WebhookRecord = `-- name: WebhookRecord :exec
 SELECT ledger.webhook_record($1::text, $2::uuid, $3::bigint, $4::bigint, $5::bigint[],
-    $6::bigint[], $7::text, $8::float8)
+    $6::bigint[], $7::bigint[], $8::text, $9::float8)
 `
 
 type WebhookRecordParams struct {
@@ -165,6 +165,7 @@ type WebhookRecordParams struct {
 	Stamp     int64
 	Delivered []int64
 	Failed    []int64
+	Deferred  []int64
 	LastError string
 	Pause     float64
 }
@@ -177,6 +178,7 @@ func (q *Queries) WebhookRecord(ctx context.Context, arg WebhookRecordParams) er
 		arg.Stamp,
 		pq.Array(arg.Delivered),
 		pq.Array(arg.Failed),
+		pq.Array(arg.Deferred),
 		arg.LastError,
 		arg.Pause,
 	)

@@ -28,17 +28,19 @@ CREATE OR REPLACE FUNCTION ledger.webhook_backoff(p_attempts int, p_rejections i
         least(2 ^ least(p_rejections, 12), 3600)))
 $$;
 
--- Records the results of a batch, ends its lease, and pauses the webhook for p_pause seconds. It does nothing if the
--- lease is lost, or if the entry p_sent has been renumbered; the batch is then sent again.
+-- Records the results of a batch, ends its lease, and pauses the webhook for p_pause seconds, or until a replay if that
+-- is negative. Deferred entries are due after the pause, without a backoff of their own. It does nothing if the lease
+-- is lost, or if the entry p_sent has been renumbered; the batch is then sent again.
 CREATE OR REPLACE FUNCTION ledger.webhook_record(p_name text, p_lease uuid, p_sent bigint, p_stamp bigint,
-    p_delivered bigint[], p_failed bigint[], p_error text, p_pause float8) RETURNS void LANGUAGE plpgsql AS $$
+    p_delivered bigint[], p_failed bigint[], p_deferred bigint[], p_error text, p_pause float8) RETURNS void
+    LANGUAGE plpgsql AS $$
 DECLARE
     v_now timestamptz := clock_timestamp();
     v_jitter float8 := 0.8 + 0.2 * random(); -- one for the batch, so that its entries stay in order
     v_delivered_at timestamptz;
 BEGIN
     UPDATE ledger.feed_webhooks w SET sent = greatest(w.sent, p_sent), lease = NULL,
-           busy_until = v_now + make_interval(secs => p_pause),
+           busy_until = CASE WHEN p_pause < 0 THEN 'infinity' ELSE v_now + make_interval(secs => p_pause) END,
            delivered_at = CASE WHEN cardinality(p_delivered) > 0 THEN v_now ELSE w.delivered_at END,
            failed_at = CASE WHEN p_error <> '' THEN v_now ELSE w.failed_at END,
            last_error = coalesce(nullif(p_error, ''), w.last_error)
@@ -52,10 +54,13 @@ BEGIN
         ON CONFLICT (webhook, seq) DO UPDATE SET attempts = r.attempts + 1, tried_at = v_now,
            rejections = r.rejections + coalesce(v_delivered_at > r.tried_at, false)::int,
            due_at = v_now + ledger.webhook_backoff(r.attempts + 1, r.rejections) * v_jitter;
+    INSERT INTO ledger.feed_retries(webhook, seq, attempts, rejections, tried_at, due_at)
+        SELECT p_name, f.seq, 0, 0, v_now, v_now FROM ledger.feed f WHERE f.seq = ANY (p_deferred)
+        ON CONFLICT DO NOTHING;
 END $$;
 
 -- Makes a webhook send all entries after a number again, and returns how many those are, or -1 if there is no such
--- webhook. It never skips an entry. Ending the lease discards the results of a batch that is in flight.
+-- webhook. It never skips an entry, and ends any pause. Ending the lease discards the results of a batch in flight.
 CREATE OR REPLACE FUNCTION ledger.webhook_replay(p_name text, p_after bigint) RETURNS bigint LANGUAGE plpgsql AS $$
 DECLARE
     v_sent bigint;

@@ -3,6 +3,7 @@ package feed
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"net/http"
 	"sync"
@@ -20,8 +21,8 @@ const (
 	// leaseTTL is how long the batch of a failed node blocks its webhook. A node renews the lease while it sends.
 	leaseTTL      = 5 * time.Second
 	renewInterval = leaseTTL / 4
-	// outagePause follows a batch with at least outageFailures failures and no success. It limits the load on a receiver
-	// that is down.
+	// outagePause follows a batch with at least outageFailures failures and no success, or with a status that indicates
+	// overload. It limits the load on a receiver that is down.
 	outagePause    = 2 * time.Second
 	outageFailures = 16
 	errorLengthMax = 300
@@ -71,7 +72,7 @@ func (d *dispatcher) deliverBatch(ctx context.Context) (bool, error) {
 	}
 	sending, abort := context.WithCancel(ctx)
 	defer abort()
-	done := make(chan db.WebhookRecordParams, 1)
+	done := make(chan *batchResults, 1)
 	go func() { done <- d.sendAll(sending, batch.Page.convert(append(batch.Retries, batch.Page.Entries...))) }()
 	for renew := time.Tick(renewInterval); ; {
 		select {
@@ -86,14 +87,14 @@ func (d *dispatcher) deliverBatch(ctx context.Context) (bool, error) {
 			}
 			results.Name, results.Lease = d.endpoint.Name, lease
 			results.Sent, results.Stamp = batch.Page.Next, batch.Page.NextStamp
-			d.report(&results)
-			return true, d.cfg.Ledger.WebhookRecord(ctx, results)
+			d.report(results)
+			return true, d.cfg.Ledger.WebhookRecord(ctx, results.WebhookRecordParams)
 		}
 	}
 }
 
 // sendAll sends the entries of each subject in order, and different subjects concurrently.
-func (d *dispatcher) sendAll(ctx context.Context, entries []Entry) db.WebhookRecordParams {
+func (d *dispatcher) sendAll(ctx context.Context, entries []Entry) *batchResults {
 	var subjects []string
 	bySubject := map[string][]Entry{}
 	for _, e := range entries {
@@ -102,41 +103,81 @@ func (d *dispatcher) sendAll(ctx context.Context, entries []Entry) db.WebhookRec
 		}
 		bySubject[e.subject] = append(bySubject[e.subject], e)
 	}
-	var results db.WebhookRecordParams
-	var mu sync.Mutex // guards results
+	var results batchResults
 	var senders errgroup.Group
 	senders.SetLimit(requestsMax)
 	for _, subject := range subjects {
 		senders.Go(func() error {
 			for _, e := range bySubject[subject] {
-				err := d.endpoint.send(ctx, d.client, &e, d.cfg.Now())
-				mu.Lock()
-				if err == nil {
-					results.Delivered = append(results.Delivered, e.Sequence)
-				} else {
-					results.Failed = append(results.Failed, e.Sequence)
-					// Quoted, because the error may contain bytes from the receiver.
-					results.LastError = fmt.Sprintf("%s %s: %.*q", e.Type, e.ID, errorLengthMax, err.Error())
+				if !results.deferIfStopped(&e) {
+					results.add(&e, d.endpoint.send(ctx, d.client, &e, d.cfg.Now()))
 				}
-				mu.Unlock()
 			}
 			return nil
 		})
 	}
 	_ = senders.Wait() // no sender returns an error
 	if len(results.Delivered) == 0 && len(results.Failed) >= outageFailures {
-		results.Pause = outagePause.Seconds()
+		results.pause = max(results.pause, outagePause)
 	}
-	return results
+	if results.Pause = results.pause.Seconds(); results.pause == suspended {
+		results.Pause = -1
+	}
+	return &results
+}
+
+// batchResults collects the results of concurrent senders.
+type batchResults struct {
+	mu sync.Mutex // guards the other fields while the senders run
+	db.WebhookRecordParams
+	failures int           // failed requests, including those whose entries are deferred
+	pause    time.Duration // the longest that a response requires
+	stopped  bool
+}
+
+// deferIfStopped defers an entry, and returns true, if a response has stopped the batch.
+func (b *batchResults) deferIfStopped(e *Entry) bool {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if b.stopped {
+		b.Deferred = append(b.Deferred, e.Sequence)
+	}
+	return b.stopped
+}
+
+// add records the result of a request.
+func (b *batchResults) add(e *Entry, err error) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if err == nil {
+		b.Delivered = append(b.Delivered, e.Sequence)
+		return
+	}
+	b.failures++
+	var pause time.Duration
+	response, ok := errors.AsType[*statusError](err)
+	if ok {
+		pause = response.pause()
+	}
+	if pause >= b.pause { // the last error explains the pause
+		b.pause = pause
+		// Quoted, because the error may contain bytes from the receiver.
+		b.LastError = fmt.Sprintf("%s %s: %.*q", e.Type, e.ID, errorLengthMax, err.Error())
+	}
+	if ok && response.stopsBatch() {
+		b.stopped, b.Deferred = true, append(b.Deferred, e.Sequence)
+	} else {
+		b.Failed = append(b.Failed, e.Sequence)
+	}
 }
 
 // report counts the results of a batch, and logs failures.
-func (d *dispatcher) report(results *db.WebhookRecordParams) {
+func (d *dispatcher) report(results *batchResults) {
 	d.metrics.requests.WithLabelValues(d.endpoint.Name, "delivered").Add(float64(len(results.Delivered)))
-	d.metrics.requests.WithLabelValues(d.endpoint.Name, "failed").Add(float64(len(results.Failed)))
-	if len(results.Failed) > 0 && time.Since(d.warnedAt) > warnInterval {
+	d.metrics.requests.WithLabelValues(d.endpoint.Name, "failed").Add(float64(results.failures))
+	if results.failures > 0 && time.Since(d.warnedAt) > warnInterval || results.pause == suspended {
 		d.warnedAt = time.Now()
-		d.cfg.Log.Warn("webhook requests failed and will be retried; see `stockd feed status`",
-			"webhook", d.endpoint.Name, "failed", len(results.Failed), "error", results.LastError)
+		d.cfg.Log.Warn("webhook requests failed; see `stockd feed status`",
+			"webhook", d.endpoint.Name, "failed", results.failures, "error", results.LastError)
 	}
 }

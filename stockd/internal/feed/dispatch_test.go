@@ -165,6 +165,61 @@ func TestReceiverGetsEverythingAfterAnOutage(t *testing.T) {
 	}
 }
 
+func TestReceiverCanPauseAndSuspendItsWebhook(t *testing.T) {
+	t.Parallel()
+	for _, x := range []struct {
+		status            int
+		retryAfter, pause string
+		stops             bool
+	}{
+		{http.StatusTooManyRequests, "", "00:00:02", true},
+		{http.StatusServiceUnavailable, "600", "00:10:00", true},
+		{http.StatusGone, "5", "infinity", true},
+		{http.StatusBadGateway, "", "00:00:02", false},
+		{http.StatusInternalServerError, "soon", "00:00:00", false},
+	} {
+		var up atomic.Bool
+		r := newReceiver(t, func(w http.ResponseWriter, _ *http.Request, e Entry) int {
+			if up.Load() || !x.stops && e.Sequence > 1 {
+				return http.StatusOK
+			}
+			w.Header().Set("Retry-After", x.retryAfter)
+			return x.status
+		})
+		f := newFixture(t, r.Endpoint)
+		f.add(deliveryBatch)
+		_, err := newDispatcher(f.Service, r.Endpoint).deliverBatch(t.Context())
+		f.must(err)
+		var pause string
+		f.must(f.db.SQL().QueryRowContext(t.Context(), `SELECT CASE WHEN isfinite(busy_until)
+			THEN (busy_until - failed_at)::text ELSE busy_until::text END FROM ledger.feed_webhooks`).Scan(&pause))
+		if pause != x.pause || x.stops != (r.requests.Load() <= requestsMax) || x.stops != (f.longestDelay() == 0) {
+			t.Errorf("%+v: a pause of %s after %d requests, and a backoff of %v", x, pause, r.requests.Load(),
+				f.longestDelay())
+		}
+		up.Store(true)
+		f.execute(`UPDATE ledger.feed_retries SET due_at = now()`)
+		_, err = f.db.WebhookReplay(t.Context(), "shop", deliveryBatch)
+		if f.drain(); err != nil || r.count(1) != deliveryBatch {
+			t.Errorf("%+v: %d entries are accepted after a replay: %v", x, r.count(1), err)
+		}
+	}
+}
+
+func TestParseRetryAfter(t *testing.T) {
+	t.Parallel()
+	now := time.Date(2027, 3, 1, 10, 0, 0, 0, time.UTC)
+	for text, want := range map[string]time.Duration{
+		"": 0, "-5": 0, "1.5": 0, "7": 7 * time.Second, "86400": time.Hour, "99999999999999999999": time.Hour,
+		"Mon, 01 Mar 2027 10:01:00 GMT": time.Minute, "Mon, 01 Mar 2027 09:00:00 GMT": 0,
+		"Fri, 31 Dec 9999 10:00:00 GMT": time.Hour,
+	} {
+		if got := parseRetryAfter(text, now); got != want {
+			t.Errorf("parseRetryAfter(%q) = %v, want %v", text, got, want)
+		}
+	}
+}
+
 func TestReplayTypesAndHalt(t *testing.T) {
 	t.Parallel()
 	r := newReceiver(t, acceptAll)

@@ -11,6 +11,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math"
 	"net/http"
 	"net/url"
 	"regexp"
@@ -26,6 +27,9 @@ const (
 
 	requestTimeout = 15 * time.Second
 	responseMax    = 64 << 10 // bytes that are read to keep the connection
+	retryAfterMax  = time.Hour
+	// suspended is the pause that lasts until a replay.
+	suspended time.Duration = math.MaxInt64
 )
 
 var namePattern = regexp.MustCompile(`^[a-z0-9][a-z0-9_-]{0,31}$`)
@@ -107,11 +111,55 @@ func (e *Endpoint) send(ctx context.Context, client *http.Client, entry *Entry, 
 	}
 	defer func() { _ = response.Body.Close() }()
 	_, _ = io.CopyN(io.Discard, response.Body, responseMax) // only the status counts
-	switch response.StatusCode / 100 {
-	case 2:
+	if response.StatusCode/100 == 2 {
 		return nil
-	case 3:
-		return fmt.Errorf("status %d; redirects are not followed, so configure the final URL", response.StatusCode)
 	}
-	return fmt.Errorf("status %d", response.StatusCode)
+	return &statusError{response.StatusCode, parseRetryAfter(response.Header.Get("Retry-After"), now)}
+}
+
+// statusError is a response whose status is not 2xx.
+type statusError struct {
+	status     int
+	retryAfter time.Duration // zero if the response requests no delay
+}
+
+func (e *statusError) Error() string {
+	switch {
+	case e.status/100 == 3:
+		return fmt.Sprintf("status %d; redirects are not followed, so configure the final URL", e.status)
+	case e.status == http.StatusGone:
+		return "status 410; the webhook is suspended until `stockd feed replay`"
+	case e.retryAfter > 0:
+		return fmt.Sprintf("status %d; paused for %v by Retry-After", e.status, e.retryAfter)
+	}
+	return fmt.Sprintf("status %d", e.status)
+}
+
+// stopsBatch reports whether the receiver rejects further requests, rather than this entry.
+func (e *statusError) stopsBatch() bool {
+	return e.status == http.StatusGone || e.status == http.StatusTooManyRequests || e.retryAfter > 0
+}
+
+// pause returns how long the webhook must send nothing after this response.
+func (e *statusError) pause() time.Duration {
+	switch {
+	case e.status == http.StatusGone:
+		return suspended
+	case e.retryAfter > 0:
+		return e.retryAfter
+	case e.status == http.StatusTooManyRequests, e.status == http.StatusBadGateway, e.status == http.StatusGatewayTimeout:
+		return outagePause
+	}
+	return 0
+}
+
+// parseRetryAfter returns the delay of a Retry-After header, up to retryAfterMax, or zero if it has none.
+func parseRetryAfter(text string, now time.Time) time.Duration {
+	if seconds, err := strconv.ParseUint(text, 10, 32); err == nil || errors.Is(err, strconv.ErrRange) {
+		return min(time.Duration(seconds)*time.Second, retryAfterMax)
+	}
+	if at, err := http.ParseTime(text); err == nil && at.After(now) {
+		return min(at.Sub(now.Truncate(time.Second)), retryAfterMax)
+	}
+	return 0
 }
