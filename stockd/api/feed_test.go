@@ -62,6 +62,7 @@ func TestFeed(t *testing.T) {
 	} {
 		t.Run(slug, func(t *testing.T) { test(t, newOwnShopTest(t, c, slug)) })
 	}
+	t.Run("sneakers", func(t *testing.T) { feedHasRestockedGoods(t, newGoodsTest(t, c, "sneakers", "")) })
 	ops := bearerKey(opsKey)
 	cursor := c.do(0, "GET", "/v1/feed?after=now", "", ops).want(t, 200, "").shows(t, `"entries":[]`).string("next")
 	foreign, _ := feed.ParseCursor(cursor)
@@ -143,6 +144,35 @@ func feedHasStock(t *testing.T, c *ownShopTest) {
 	wantData(t, c.wantFeed("area.*,event.*", types...)[3], `"area":"large"`)
 	c.do(0, "PUT", c.path+"/areas/small", `{"capacity":3,"reason":"delivery"}`, bearerKey(opsKey))
 	wantData(t, c.wantFeed("area.*,event.*", append(types, "area.restocked")...)[5], `"area":"small"`)
+}
+
+func feedHasRestockedGoods(t *testing.T, c *ownShopTest) {
+	var types []string
+	wantNext := func(next string) {
+		t.Helper()
+		types = append(types, next)
+		wantData(t, c.wantFeed("area.*,event.*", types...)[len(types)-1], `"area":"EU43/W"`)
+	}
+	setQuantity := func(n int) {
+		c.do(0, "PUT", c.path+"/areas/EU43%2FW", fmt.Sprintf(`{"capacity":%d}`, n), bearerKey(opsKey)).want(t, 200, "")
+	}
+	_, damaged := c.buy(`{"sku":"EU43/W"}`, "1")
+	_, returned := c.buy(`{"sku":"EU43/W"}`, "2")
+	wantNext("area.sold_out")
+	c.do(0, "POST", damaged+"/refunds", `{"restock":false}`, c.shop).want(t, 201, "")
+	c.do(0, "POST", returned+"/refunds", `{}`, c.shop).want(t, 201, "")
+	wantNext("area.restocked")
+	c.awaitUnsold()
+	setQuantity(1) // the unit that is written off
+	wantNext("area.sold_out")
+	setQuantity(5)
+	wantNext("area.restocked")
+
+	// After a chargeback, the buyer has the money already.
+	c.report("1", "charged_back", "").want(t, 201, "")
+	entries := c.wantFeed("refund.decided", "refund.decided", "refund.decided")
+	wantData(t, entries[0], `"owed":false`)
+	wantData(t, entries[1], `"owed":true`)
 }
 
 func feedPollWaitsForAnEntry(t *testing.T, c *ownShopTest) {

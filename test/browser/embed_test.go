@@ -28,7 +28,8 @@ const embeddingPage = `<!doctype html>
 </main></html>`
 
 // embeddingStyles would hide the map if they reached into the element.
-const embeddingStyles = `main { display: grid; grid-template-columns: repeat(auto-fit, minmax(min(24rem, 100%), 1fr)); gap: 1rem; }
+const embeddingStyles = `main { display: grid; gap: 1rem;
+	grid-template-columns: repeat(auto-fit, minmax(min(24rem, 100%), 1fr)); }
 h1 { grid-column: 1 / -1; }
 svg, button, .map { display: none !important; }`
 
@@ -75,10 +76,13 @@ func startDemoFor(t *testing.T, origin string) demoInfo {
 	caddyfile := substitute(t, string(shipped), "{$ROOM_OPTIONS}", "origins "+origin,
 		"/sandbox/*\n\tstockd @stockd", "/sandbox/*\n\tstockd @stockd {\n\t\torigins "+origin+"\n\t}")
 	demo := startDemo(t, "--nodes", "2", "--no-mail", "--caddyfile", writeFile(t, t.TempDir(), "Caddyfile", caddyfile))
-	demo.callAsOperator(t, "POST", "/v1/events", fmt.Sprintf(`{"slug": "club", "name": "Club night", "venue": "The Club",
-		"currency": "EUR", "open": true, "room": "demo", "chart": %q, "starts_at": %q, "types": ["adult", "child"],
-		"prices": [{"category": "Front", "type": "adult", "face": 5000}, {"category": "Front", "type": "child", "face": 2000},
-			{"category": "Back", "type": "adult", "face": 3000}, {"category": "Floor", "type": "adult", "face": 1500}]}`,
+	demo.callAsOperator(t, "POST", "/v1/events", fmt.Sprintf(`{"slug": "club", "name": "Club night",
+		"venue": "The Club", "currency": "EUR", "open": true, "room": "demo", "chart": %q, "starts_at": %q,
+		"types": ["adult", "child"], "prices": [
+			{"category": "Front", "type": "adult", "face": 5000},
+			{"category": "Front", "type": "child", "face": 2000},
+			{"category": "Back", "type": "adult", "face": 3000},
+			{"category": "Floor", "type": "adult", "face": 1500}]}`,
 		demo.uploadChart(t, clubChart()), time.Now().UTC().AddDate(0, 1, 0).Format(time.RFC3339)))
 	return demo
 }
@@ -116,20 +120,24 @@ func (f *fan) holdSelection(api string) {
 		Hold                               struct{ Items []json.RawMessage }
 	}](f, fmt.Sprintf(`(async () => {
 		const post = (path, body, headers, credentials) => fetch(%q + path,
-			{method: 'POST', credentials, body: JSON.stringify(body), headers: {'Content-Type': 'application/json', ...headers}});
+			{method: 'POST', credentials, body: JSON.stringify(body),
+				headers: {'Content-Type': 'application/json', ...headers}});
 		const {place} = await (await post('/.wr/v1/demo/join', {})).json();
 		let pass;
-		while (!pass) ({pass} = await (await post('/.wr/v1/demo/claim', {}, {Authorization: 'WaitingRoom ' + place})).json());
+		const waiting = {Authorization: 'WaitingRoom ' + place};
+		while (!pass) ({pass} = await (await post('/.wr/v1/demo/claim', {}, waiting)).json());
 		const map = document.getElementById('first');
 		map.disabled = true;
 		const key = {'Idempotency-Key': crypto.randomUUID()};
-		const hold = (headers, credentials) => post('/v1/events/club/holds', {items: map.items}, {...key, ...headers}, credentials);
+		const hold = (headers, credentials) =>
+			post('/v1/events/club/holds', {items: map.items}, {...key, ...headers}, credentials);
 		const admitted = {Authorization: 'WaitingRoom ' + pass};
 		const WithoutPass = (await (await hold()).json()).type;
 		const WithCookies = await hold(admitted, 'include').catch((e) => e.name);
 		const held = await hold(admitted);
 		return {WithoutPass, WithCookies, Status: held.status, Hold: await held.json(),
-			Replayed: held.headers.get('Idempotency-Replayed') + ' ' + (await hold(admitted)).headers.get('Idempotency-Replayed')};
+			Replayed: held.headers.get('Idempotency-Replayed') + ' '
+				+ (await hold(admitted)).headers.get('Idempotency-Replayed')};
 	})()`, api))
 	if result.WithoutPass != "/problems/admission-required" || result.WithCookies != "TypeError" ||
 		result.Status != http.StatusCreated || len(result.Hold.Items) != 3 || result.Replayed != "null true" {
@@ -181,7 +189,8 @@ func TestEmbeddedMap(t *testing.T) {
 
 	stranger := newFan(t, chromium, "stranger", 0)
 	stranger.do("open an unlisted origin", chromedp.Navigate(unlisted))
-	if eval[bool](stranger, fmt.Sprintf(`fetch(%q).then(() => true, () => false)`, api+"/v1/events/club/availability")) {
+	availability := api + "/v1/events/club/availability"
+	if eval[bool](stranger, fmt.Sprintf(`fetch(%q).then(() => true, () => false)`, availability)) {
 		t.Error("an unlisted origin can read the availability")
 	}
 }
@@ -207,7 +216,8 @@ func (f *fan) checkRemoval() {
 func (f *fan) checkConsoleAllows(words string) {
 	f.t.Helper()
 	f.mu.Lock()
-	f.consoleErrors = slices.DeleteFunc(f.consoleErrors, func(text string) bool { return strings.Contains(text, words) })
+	f.consoleErrors = slices.DeleteFunc(f.consoleErrors,
+		func(text string) bool { return strings.Contains(text, words) })
 	f.mu.Unlock()
 	f.checkConsole("apart from " + words)
 }

@@ -161,6 +161,40 @@ func TestConcurrentWritersAndSequencersLeaveNoGap(t *testing.T) {
 	})
 }
 
+func TestLastStockEntryIsCurrent(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t)
+	tx, err := f.db.SQL().BeginTx(t.Context(), nil)
+	f.must(err)
+	_, err = tx.ExecContext(t.Context(), `SET LOCAL session_replication_role = replica; -- the event has no row
+		INSERT INTO ledger.segments(event, segment, part, section, name, area, score, home, opened, capacity, category)
+		VALUES (1, 1, 0, 'floor', 'Floor', true, 0, 1, 1, 1, 0)`)
+	f.must(errors.Join(err, tx.Commit()))
+	const setSold = `WITH changed AS (UPDATE ledger.segments SET sold = $1)
+		SELECT ledger.feed_stage_flush('{0}', ARRAY[ledger.kind('sell')], '{1}', '{NULL}', now())`
+	want := func(types ...string) {
+		t.Helper()
+		f.number()
+		page, err := f.Read(t.Context(), Query{After: Oldest, Limit: 10, Types: MatchTypes("area.*")})
+		if err != nil || !slices.EqualFunc(page.Entries, types, func(e Entry, s string) bool { return e.Type == s }) {
+			t.Fatalf("the feed has %+v, %v; want %v", page.Entries, err, types)
+		}
+	}
+	f.execute(setSold, 1)
+	f.execute(setSold, 0)
+	want()
+
+	// The restocking commits after the sequencer has read the sell-out.
+	f.execute(setSold, 1)
+	tx, err = f.db.SQL().BeginTx(t.Context(), nil)
+	f.must(err)
+	_, err = tx.ExecContext(t.Context(), setSold, 0)
+	f.must(err)
+	want("area.sold_out")
+	f.must(tx.Commit())
+	want("area.sold_out", "area.restocked")
+}
+
 func TestFilteredReadIsBounded(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)

@@ -2,9 +2,12 @@ package stocklist
 
 import (
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/xuri/excelize/v2"
 )
 
 func TestReadAcceptsSpreadsheetNotation(t *testing.T) {
@@ -17,6 +20,28 @@ func TestReadAcceptsSpreadsheetNotation(t *testing.T) {
 	}
 	if all := strings.Join(warnings, "\n"); !strings.Contains(all, "Shelf") || !strings.Contains(all, "total") {
 		t.Errorf("warnings: %s", all)
+	}
+}
+
+func TestReadAcceptsWorkbook(t *testing.T) {
+	t.Parallel()
+	book := excelize.NewFile()
+	defer book.Close()
+	for i, row := range [][]any{{"SKU", "Name", "Quantity", "Price", "Tax"},
+		{4006381333931, "Pen", 1200, 1.15, 139 * 0.19}, {"007", nil, 2.0, 1139.5, math.Nextafter(26.41, 27)}} {
+		if err := book.SetSheetRow("Sheet1", fmt.Sprint("A", i+1), &row); err != nil {
+			t.Fatal(err)
+		}
+	}
+	file, err := book.WriteToBuffer()
+	if err != nil {
+		t.Fatal(err)
+	}
+	items, _, err := Read(file.Bytes(), "EUR")
+	want := []Item{{2, "4006381333931", "Pen", 1200, "1.15", "0.00", "26.41"},
+		{3, "007", "", 2, "1139.50", "0.00", "26.41"}}
+	if err != nil || !slices.Equal(items, want) {
+		t.Errorf("got %+v, %v; want %+v", items, err, want)
 	}
 }
 
