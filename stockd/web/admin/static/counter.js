@@ -2,7 +2,7 @@
 import {ask, get, post, allEvents, keepFresh, pathOf, pause} from './api.js';
 import {element, fill, div, button, card, hint, redraw, table, twoLines} from './dom.js';
 import {form, field, choice, check, grid, group, wrong, more} from './form.js';
-import {cost, count, howToWrite, minorOf, money, number, placeOf, when, zoneOf} from './format.js';
+import {cost, count, howToWrite, minorOf, money, number, placeOf, when, wordFor, zoneOf} from './format.js';
 import {colourOf} from './hall.js';
 import {SeatMap} from './seatmap.js';
 import {Stock, legend, stateWords} from './stock.js';
@@ -61,14 +61,14 @@ class Counter {
     this.#picked = size;
     this.#form.elements.where.disabled = size > 0;
     redraw(this.#form.querySelector('.hint'), size,
-      () => (size ? `${count(size, 'seat')} chosen on the map.` : 'Or choose seats on the map.'));
+      () => !this.event.goods && (size ? `${count(size, 'seat')} chosen on the map.` : 'Or choose seats on the map.'));
   }
 
   #wish(v) {
     const counts = this.types.map((type, i) => ({type, quantity: Number(v[`count-${i}`])})).filter((c) => c.quantity);
     const types = counts.flatMap((c) => Array(c.quantity).fill(c.type));
     const seats = [...this.map.chosen];
-    if (!types.length) throw wrong('count-0', 'Say how many tickets.');
+    if (!types.length) throw wrong('count-0', wordFor(this.event, 'Say how many tickets.'));
     if (seats.length && seats.length !== types.length) {
       throw new Error(`You have chosen ${count(seats.length, 'seat')} for ${count(types.length, 'ticket')}.`);
     }
@@ -83,7 +83,7 @@ class Counter {
     const seated = [...new Set(hall.seats.filter((s) => s.state !== 'unpriced').map((s) => s.category))];
     const where = [...seated.length ? [['best:', 'Best seats']] : [],
       ...seated.map((c) => [`best:${c}`, `Best in ${c}`]),
-      ...hall.areas.map((a) => [`area:${a.id}`, `${a.name} (standing)`])];
+      ...hall.areas.map((a) => [`area:${a.id}`, event.goods ? a.name : `${a.name} (standing)`])];
     const action = async (v) => {
       const buyer = v.documents ? {documents: v.documents.split(/\s*\n\s*/)} : undefined;
       this.#pay(await post(pathOf(event, '/holds'), {...this.#wish(v), allocation: v.allocation, buyer}));
@@ -94,10 +94,11 @@ class Counter {
       grid(this.types.map((type, i) => field(type, `count-${i}`, {type: 'number', min: 0, max: 64, placeholder: 0}))),
       choice('Allocation', 'allocation', allocations.filter((a) => a.access !== 'nobody').map((a) => a.name),
         {value: this.#allocation, onchange: (e) => { this.#allocation = e.target.value; this.map.clear(); }}),
-      choice('Where', 'where', where), hint(),
-      event.limits.document > 0 && field('ID documents', 'documents', {rows: 2, help: 'A line for each ticket'}));
+      choice(event.goods ? 'Item' : 'Where', 'where', where), hint(),
+      event.limits.document > 0 && field('ID documents', 'documents',
+        {rows: 2, help: wordFor(event, 'A line for each ticket')}));
     [this.#putBack, this.#picked] = [null, 0];
-    this.#step('Tickets', this.#form);
+    this.#step(wordFor(event, 'Tickets'), this.#form);
     this.#chosen();
   }
 
@@ -135,7 +136,7 @@ class Counter {
     };
     this.#putBack = release;
     this.#step('Payment', form({id: 'pay', submit: 'Complete the sale', action, others: button('Back', back)},
-      table('Tickets', ['Place', '#Price'],
+      table(wordFor(this.event, 'Tickets'), [this.event.goods ? 'Item' : 'Place', '#Price'],
         hold.items.map((item) => [twoLines(placeOf(item), item.type), money(cost(item.price), currency)])),
       div('', div('big', money(total, currency)), hint(hold.together === false && 'The seats are not side by side. ',
         shown !== total && `The price has changed from ${money(shown, currency)} since this page was loaded. `,
@@ -150,9 +151,9 @@ class Counter {
   async #done(order, change) {
     if (!['paid', 'issued'].includes(order.state)) throw new Error(`Nothing was sold: the order is ${order.state}.`);
     this.#step(`Sold: order ${order.number}`,
-      hint(`${count(order.lines.length, 'ticket')} for ${money(order.total, order.currency)}`),
+      hint(`${count(order.lines.length, wordFor(this.event, 'ticket'))} for ${money(order.total, order.currency)}`),
       change > 0 && div('big', `Change: ${money(change, order.currency)}`),
-      div('buttons', papers(order.id, order.number)),
+      div('buttons', papers(order.id, order.number, this.event.goods)),
       button('Next customer', () => this.#choose(), {className: 'primary'}));
     await Promise.all([this.#refresh(), this.sold()]);
   }
@@ -172,10 +173,11 @@ function hours(event) {
 }
 
 export async function counterPage({put, go, query, signal}) {
-  const [all, report] = await Promise.all([allEvents(), till()]);
+  const all = await allEvents();
+  const report = await till(all);
   const events = all.filter((e) => e.box_office_state === 'on_sale' || e.slug === query.get('event'));
   const event = events.find((e) => e.slug === query.get('event')) ?? events[0];
-  const options = events.map((e) => [e.slug, `${e.name} · ${when(e.starts_at, zoneOf(e))}`]);
+  const options = events.map((e) => [e.slug, e.goods ? e.name : `${e.name} · ${when(e.starts_at, zoneOf(e))}`]);
   const sale = event ? new Counter(await Stock.of(event), report.refresh, signal).root
     : element('p', {className: 'card empty'}, 'No event is on sale. The counter sells while sales are open, until the '
       + 'event ends.');

@@ -2,7 +2,7 @@
 import {get, post, blobOf, pathOf} from './api.js';
 import {element, fill, div, button, card, hint, warnings} from './dom.js';
 import {form, field, check, grid, dialog, reasonField, wrong} from './form.js';
-import {count, money, number, when, zoneOf} from './format.js';
+import {count, money, number, when, wordFor, zoneOf} from './format.js';
 import {review} from './sale.js';
 import {timeField, timeIn, zoneField} from './times.js';
 
@@ -72,7 +72,8 @@ function ending({event, again}) {
   };
   const cancel = () => dialog({title: `Cancel ${event.name}?`, submit: 'Cancel and refund', cancel: 'Keep the event',
     action: ({reason}) => post(pathOf(event, '/cancellation'), {reason})},
-  element('p', {}, 'All tickets become void, and everybody gets their money back.'),
+  element('p', {}, event.goods ? 'Every order is refunded, including those that you have shipped.'
+    : 'All tickets become void, and everybody gets their money back.'),
   reasonField({required: true, help: 'Buyers read it.'}), check('I know that this is final', 'sure', {required: true}));
   return card(['If it cannot take place',
     !event.goods && button('Move to another date', async () => await postpone() && again()),
@@ -107,9 +108,11 @@ export function detailsTab(page) {
     card('Times', hint(event.goods ? 'A sale of goods has no start.'
       : `The event starts on ${when(event.starts_at, zone)}. All times are those at the venue.`),
       grid(zoneField(zone), Object.entries(times)
-        .filter(([name]) => !event.goods || !['doors_at', 'ends_at'].includes(name)).map(([name, [label, help]]) => timeField(label, name,
-        {at: event[name], zone, help, required: event[name] && ['ends_at', 'sales_until'].includes(name)})))),
-    card('Limits', grid(Object.entries(limits).map(([name, label]) => field(label, `limits/${name}`, {
+        .filter(([name]) => !event.goods || !['doors_at', 'ends_at'].includes(name))
+        .map(([name, [label, help]]) => timeField(wordFor(event, label), name, {at: event[name], zone,
+          help: event.goods && name === 'sales_until' ? 'The counter has the same deadline.' : help,
+          required: event[name] && ['ends_at', 'sales_until'].includes(name)})))),
+    card('Limits', grid(Object.entries(limits).map(([name, label]) => field(wordFor(event, label), `limits/${name}`, {
       type: 'number', min: 0, value: event.limits[name] || '', disabled: name === 'tid' && !event.room,
       help: name !== 'tid' ? 'Empty: no limit' : event.room ? 'Empty: as per account' : 'Needs a waiting room',
     })), field('Minutes to pay', 'hold_ttl_s',

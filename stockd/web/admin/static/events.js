@@ -54,7 +54,10 @@ async function listPage({put}) {
 
 async function eventPage(page) {
   const event = await get(`/v1/events/${encodeURIComponent(page.query.get('event'))}`);
-  const mine = tabs.filter((t) => may(...t.roles));
+  const allowed = tabs.filter((t) => may(...t.roles));
+  const mine = !event.goods ? allowed : allowed.filter((t) => t.id !== 'guests')
+    .map((t) => (t.id === 'seats' ? {...t, title: 'Stock'} : t));
+  if (!mine.length) throw new Error('A sale of goods has no guests, and your key opens none of its other pages.');
   const tab = mine.find((t) => t.id === page.query.get('tab')) ?? mine[0];
   const address = (t) => `/admin/events?event=${event.slug}&tab=${t.id}`;
   const content = await tab.open({...page, event, address: address(tab)});

@@ -56,4 +56,12 @@ export const slugOf = (name) => name.toLowerCase().replaceAll('ß', 'ss').normal
 export const placeOf = (item) =>
   (item.row ? `${item.section_name}, row ${item.row}, seat ${item.number}` : item.section_name);
 
+/**
+ * Returns a fixed text about tickets, with "item" for "ticket" if it describes goods.
+ * @param {{goods?: boolean}} event
+ * @param {string} text
+ */
+export const wordFor = (event, text) =>
+  (event.goods ? text.replaceAll('ticket', 'item').replaceAll('Ticket', 'Item') : text);
+
 export const accessWords = {everybody: 'Everybody', code: 'With a code', key: 'Box office only', nobody: 'Nobody'};

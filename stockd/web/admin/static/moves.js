@@ -65,8 +65,9 @@ export function changeCapacity(stock, area) {
     say(done.warnings?.join(' ') || 'Saved.', done.warnings?.length > 0);
   };
   return dialog({title: `The capacity of ${area.name}`, submit: 'Save', action},
-    field('Places', 'capacity', {type: 'number', min: 0, required: true, value,
-      help: `New places are public. At least ${number(least)}: these are taken or held back.`}), reasonField());
+    field(stock.event.goods ? 'Units' : 'Places', 'capacity', {type: 'number', min: 0, required: true, value,
+      help: `New ${stock.event.goods ? 'units' : 'places'} are public. `
+        + `At least ${number(least)}: these are taken or held back.`}), reasonField());
 }
 
 export const callOff = ({event}, {id, what}) => dialog({

@@ -6,7 +6,8 @@ import {cost, money, placeOf, when, zoneOf} from './format.js';
 import {papers} from './till.js';
 
 export const spoken = (number) => number.replace(/.{4}\B/g, '$& ');
-export const stateOf = ({state}) => badge({pending_payment: 'unpaid', issued: 'tickets_issued'}[state] ?? state);
+export const stateOf = ({state}, goods) =>
+  badge({pending_payment: 'unpaid', issued: goods ? 'paid' : 'tickets_issued'}[state] ?? state);
 
 const mailStates = {queued: 'Waiting to be sent', sent: 'Sent', failed: 'Not delivered. Check the address.'};
 const paymentStates = {created: 'started', captured: 'paid', voided: 'cancelled'};
@@ -18,7 +19,7 @@ const facts = (pairs) => element('dl', {className: 'facts'}, Object.entries(pair
 function buyerCard({order, event, found, refresh}) {
   const {buyer} = found;
   const path = `/v1/orders/${order.id}`;
-  const mails = event.mail && order.state === 'issued';
+  const mails = event.mail && !event.goods && order.state === 'issued';
   const send = async () => {
     await post(`${path}/mails`, {});
     say(`The tickets are on their way to ${found.buyer.email}.`);
@@ -30,7 +31,7 @@ function buyerCard({order, event, found, refresh}) {
   };
   const title = buyer.email ? 'Correct the address' : 'Add an address';
   const correct = () => dialog({title, submit: 'Save', action: save},
-    hint('Make sure that you are talking to the buyer: this address can get the tickets.'),
+    hint('Make sure that you are talking to the buyer: this address can get the ', event.goods ? 'order.' : 'tickets.'),
     field('E-mail address', 'email', {inputMode: 'email', spellcheck: false, required: true, value: buyer.email}),
     mails && check('Send the tickets to it', 'again', {checked: true}));
   const share = async () => {
@@ -47,7 +48,8 @@ function buyerCard({order, event, found, refresh}) {
       : 'No name or address is stored for this order.'),
     facts({
       'Name': buyer.name, 'E-mail address': buyer.email, 'Language': buyer.language && languages.of(buyer.language),
-      'Tickets by mail': event.mail ? mailStates[order.mail?.state] ?? 'No recent mail' : 'This shop sends no mail',
+      'Tickets by mail': !event.goods
+        && (event.mail ? mailStates[order.mail?.state] ?? 'No recent mail' : 'This shop sends no mail'),
     }),
     order.mail?.reason && warnings([order.mail.reason]),
     div('buttons', mails && buyer.email && act('Send the tickets again', send, 'primary'), act(title, correct),
@@ -55,12 +57,14 @@ function buyerCard({order, event, found, refresh}) {
 }
 
 function cards(shown) {
-  const {order} = shown;
+  const {order, event: {goods}} = shown;
+  const title = goods ? 'Items' : 'Seats';
   const amount = (minor) => money(minor, order.currency);
   return [
     buyerCard(shown),
-    card(['Seats', stateOf(order), may('box_office') && order.state === 'issued' && papers(order.id, order.number)],
-      table('Seats', ['Place', '#Price'], order.lines.map((l) => [
+    card([title, stateOf(order, goods),
+      may('box_office') && order.state === 'issued' && papers(order.id, order.number, goods)],
+      table(title, [goods ? 'Item' : 'Place', '#Price'], order.lines.map((l) => [
         twoLines([placeOf(l), ' ', l.state && badge(l.state)],
           [l.category, l.type, l.space].filter(Boolean).join(' · ')),
         amount(cost(l.price)),
@@ -88,7 +92,8 @@ export async function orderPage({put, query, signal}) {
   await refresh();
   put(div('heading', div('',
     element('h1', {}, 'Order ', element('span', {className: 'whole'}, spoken(found.number))),
-    hint(`${event.name}, ${when(event.starts_at, zoneOf(event))} · ordered ${when(found.created_at)}`)),
+    hint(`${event.name}`, !event.goods && `, ${when(event.starts_at, zoneOf(event))}`,
+      ` · ordered ${when(found.created_at)}`)),
   link('Back to the search', '/admin/orders')), host);
   keepFresh(signal, refresh);
 }

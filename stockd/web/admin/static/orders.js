@@ -10,12 +10,13 @@ const lastSearch = new WeakMap(); // by sign-in: the next person does not see it
 
 function row(o, events) {
   const others = o.places.length - placesMax;
+  const event = events.find((e) => e.id === o.event) ?? {};
   return [
     twoLines(link(spoken(o.number), `/admin/orders?order=${o.id}`), when(o.created_at)),
     twoLines(element('bdi', {}, o.buyer.name ?? '–'), o.buyer.email),
-    twoLines(o.event_name, when(o.starts_at, zoneOf(events.find((e) => e.id === o.event) ?? {}))),
+    twoLines(o.event_name, !event.goods && when(o.starts_at, zoneOf(event))),
     twoLines(o.places.slice(0, placesMax).join(', '), others > 0 && `and ${others} more`),
-    stateOf(o), money(o.total, o.currency),
+    stateOf(o, event.goods), money(o.total, o.currency),
   ];
 }
 
@@ -46,7 +47,8 @@ export async function ordersPage(page) {
     field('Find an order', 'text', {type: 'search', required: true, maxLength: 300, spellcheck: false,
       value: last?.text, help: 'E-mail address, name, order number, payment, or a seat such as 105 row 4 seat 1'}),
     choice('Event', 'event', [['', 'All events'],
-      ...events.map((e) => [e.slug, `${e.name} · ${when(e.starts_at, zoneOf(e))}`])], {value: last?.event}));
+      ...events.map((e) => [e.slug, e.goods ? e.name : `${e.name} · ${when(e.starts_at, zoneOf(e))}`])],
+    {value: last?.event}));
   page.put(div('heading', element('h1', {}, 'Orders')),
     div('stack', element('search', {className: 'card'}, search), status, list));
   search.elements.text.focus();

@@ -13,8 +13,9 @@ export class PriceEditor {
   #list = div('types');
   root = div('stack', this.#list, div('buttons', button('Add a ticket type', () => this.#ask())));
 
-  constructor({categories, types, prices = [], access = []}, currency) {
-    Object.assign(this, {categories, currency});
+  constructor({categories, types, prices = [], access = [], goods}, currency) {
+    if (goods) this.root.lastChild.remove(); // a sale of goods has one type
+    Object.assign(this, {categories, currency, goods});
     for (const type of types) this.#add(type, prices, access.find((a) => a.type === type)?.access);
     this.root.oninput = () => this.total();
   }
@@ -42,8 +43,8 @@ export class PriceEditor {
     const who = choice('Who may buy it', `access-${n}`, Object.entries(accessWords), {value});
     this.#types.push({type, rows, who: who.querySelector('select')});
     this.#list.append(element('div', {className: 'type', role: 'group', ariaLabel: type},
-      div('heading', element('h3', {}, type), who),
-      table(`Prices of ${type}`, ['Category', '#Price', '#Fee', '#Tax', '#Buyers pay'],
+      !this.goods && div('heading', element('h3', {}, type), who),
+      table(`Prices of ${type}`, [this.goods ? 'SKU' : 'Category', '#Price', '#Fee', '#Tax', '#Buyers pay'],
         rows.map((r) => [r.category, ...r.inputs, r.total]))));
     this.total();
   }
@@ -87,6 +88,7 @@ export function pricesTab(page) {
     };
     return review(page, Object.fromEntries(Object.entries(change).filter(([, list]) => list.length)));
   };
-  return card(`Prices in ${event.currency}`, hint('Fee and tax are added to the price. An empty price means not sold.'),
+  return card(`Prices in ${event.currency}`,
+    hint('Fee and tax are added to the price.', !event.goods && ' An empty price means not sold.'),
     form({id: 'prices', submit: 'Review changes', action, guard: true}, editor.root));
 }

@@ -1,9 +1,12 @@
 // What an event has sold, as chart, table and spreadsheet.
 import {get, pathOf} from './api.js';
 import {element, div, button, card, figures, link, sheetButtons, table} from './dom.js';
-import {money, number, sum, when, zoneOf} from './format.js';
+import {money, number, sum, when, wordFor, zoneOf} from './format.js';
 
-const kinds = {category: 'Category', type: 'Ticket type', allocation: 'Allocation', section: 'Section', hour: 'Hour'};
+const ticketKinds = {
+  category: 'Category', type: 'Ticket type', allocation: 'Allocation', section: 'Section', hour: 'Hour',
+};
+const goodsKinds = {category: 'Item', allocation: 'Allocation', hour: 'Hour'};
 const hour = 3_600_000;
 
 function bar(share) {
@@ -35,6 +38,7 @@ function columns(title, rows, field, text, zone) {
 }
 
 export async function reportsTab({event, query, address, again}) {
+  const kinds = event.goods ? goodsKinds : ticketKinds;
   const by = Object.hasOwn(kinds, query.get('by')) ? query.get('by') : 'category';
   const path = pathOf(event, '/report');
   const [report, {rows: all}] = await Promise.all([get(path, {by}), get(path)]);
@@ -43,18 +47,18 @@ export async function reportsTab({event, query, address, again}) {
   const rows = report.rows.map((r) => ({...r, label: by === 'hour' ? when(r.key, zone) : r.key}));
   const chart = by === 'hour' ? columns : bars;
   const counts = Object.entries({
-    ...(['allocation', 'section'].includes(by) && {seats: '#Places'}),
+    ...(['allocation', 'section'].includes(by) && {seats: event.goods ? '#Units' : '#Places'}),
     ...(by !== 'hour' && {held: '#In baskets', paying: '#Being paid'}), sold: '#Sold',
   });
   const line = (label, list) => [label, ...counts.map(([field]) => sum(list, field)), amount(sum(list, 'amount'))];
   const [sold, takings, places] = ['sold', 'amount', 'seats'].map((field) => sum(all, field));
   return [
     figures([['Sold', number(sold), `of ${number(places)}`], ['Takings', amount(takings), 'with fees and tax'],
-      ['Average ticket', sold ? amount(Math.round(takings / sold)) : '–'],
+      [wordFor(event, 'Average ticket'), sold ? amount(Math.round(takings / sold)) : '–'],
       ['Full', `${number((100 * sold) / (places || 1), 1)} %`]]),
     element('nav', {className: 'chips', ariaLabel: 'Report by'},
       Object.entries(kinds).map(([kind, text]) => link(text, `${address}&by=${kind}`, kind === by))),
-    sum(rows, 'sold') > 0 && div('charts', chart('Tickets sold', rows, 'sold', number, zone),
+    sum(rows, 'sold') > 0 && div('charts', chart(wordFor(event, 'Tickets sold'), rows, 'sold', number, zone),
       chart('Takings', rows, 'amount', amount, zone)),
     card([`By ${kinds[by].toLowerCase()}`, button('Refresh', again, {className: 'quiet small'}),
       sheetButtons(`${event.slug}-by-${by}`, path, {by})],

@@ -71,7 +71,8 @@ export async function review({event, again}, change) {
     theirs.length > 0 && [warnings(['Somebody has changed this event since you opened it:']),
       differences(event, 'Their changes', theirs), element('h3', {}, 'Your changes')],
     differences(next, 'Your changes', next.changes ?? []), warnings(next.warnings),
-    hint('New buyers get the new terms. Holds, orders and tickets keep theirs.'), reasonField());
+    hint(`New buyers get the new terms. ${event.goods ? 'Holds and orders' : 'Holds, orders and tickets'} keep theirs.`),
+    reasonField());
   if (!saved) return;
   await again();
   say('Saved.');

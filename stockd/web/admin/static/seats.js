@@ -43,12 +43,13 @@ function totals({allocations: all}) {
 function tables(stock, moves, act) {
   const {event, allocations, hall} = stock;
   const areas = hall.areas.filter((area) => event.prices.some((p) => p.category === area.category));
+  const [title, size] = event.goods ? ['Items', '#Units'] : ['Standing areas', '#Places'];
   return [
-    card('Allocations', table('Allocations', ['Name', 'Who may buy', '#Places', '#Sold', '#In baskets', '#Free', ''],
+    card('Allocations', table('Allocations', ['Name', 'Who may buy', size, '#Sold', '#In baskets', '#Free', ''],
       allocations.map((a) => [[swatch(colourOf(a.no), markOf(a)), a.name], accessWords[a.access], a.capacity, a.sold,
         a.held, a.free, [a.no > 0 && rowButton('Access', `to ${a.name}`, act(changeAccess, a)),
           rowButton(a.no ? 'Release' : 'Hold back', a.name, act(moveSome, a))]]))),
-    areas.length > 0 && card('Standing areas', table('Standing areas', ['Name', 'Free', '#Places', '#Sold', ''],
+    areas.length > 0 && card(title, table(title, ['Name', 'Free', size, '#Sold', ''],
       areas.map((area) => [area, stock.shares(area)]).map(([area, shares]) => [area.name,
         shares.map((s) => `${number(s.free)} ${s.name}`).join(' · '), sum(shares, 'capacity'), sum(shares, 'sold'),
         [rowButton('Capacity', `of ${area.name}`, act(changeCapacity, area)),

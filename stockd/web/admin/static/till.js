@@ -2,38 +2,41 @@
 import {get, post, download} from './api.js';
 import {element, fill, button, card, hint, rowButton, say, sheetButtons, table, twoLines} from './dom.js';
 import {field, check, group, dialog, reasonField, wrong} from './form.js';
-import {cost, money, placeOf} from './format.js';
+import {cost, money, placeOf, wordFor} from './format.js';
 
 export const methods = {cash: 'Cash', card: 'Card', invoice: 'Invoice', free: 'Free'};
 const most = 20; // sales that are listed
 
-export const papers = (id, number) => ['Tickets', 'Receipt'].map((text) => rowButton(text, number,
-  () => download(`${text.toLowerCase()}-${number}.pdf`, `/v1/orders/${id}/${text.toLowerCase()}.pdf`)));
+export const papers = (id, number, goods) => (goods ? ['Receipt'] : ['Tickets', 'Receipt']).map((text) =>
+  rowButton(text, number,
+    () => download(`${text.toLowerCase()}-${number}.pdf`, `/v1/orders/${id}/${text.toLowerCase()}.pdf`)));
 
 async function refund(sale) {
   const order = await get(`/v1/orders/${sale.order}`);
   const lines = order.lines.filter((line) => !line.state);
-  if (!lines.length) throw new Error('All tickets of this order are refunded already.');
+  const kind = {goods: Boolean(order.lines[0]?.sku)};
+  if (!lines.length) throw new Error(wordFor(kind, 'All tickets of this order are refunded already.'));
   const action = async ({reason}, all) => {
     const back = all('items').map((i) => lines[i]);
-    if (!back.length) throw wrong('', 'Tick the tickets that come back.');
+    if (!back.length) throw wrong('', wordFor(kind, 'Tick the tickets that come back.'));
     await post(`/v1/orders/${order.id}/refunds`,
       {reason, items: back.map(({seat, area, unit}) => ({seat, area, unit}))});
     const amount = back.reduce((n, line) => n + cost(line.price), 0);
-    say(`The tickets are void. Pay back ${money(amount, order.currency)} (${sale.method}).`);
+    say(`${kind.goods ? '' : 'The tickets are void. '}Pay back ${money(amount, order.currency)} (${sale.method}).`);
   };
   if (!order.total) {
     return dialog({title: `Take back order ${order.number}?`, submit: 'Take back',
-      action: () => post(`/v1/orders/${order.id}/cancel`)}, hint('Its free tickets become void.'));
+      action: () => post(`/v1/orders/${order.id}/cancel`)}, !kind.goods && hint('Its free tickets become void.'));
   }
   return dialog({title: `Refund of order ${order.number}`, submit: 'Refund', action},
-    group('Tickets that come back', lines.map((line, value) =>
+    group(wordFor(kind, 'Tickets that come back'), lines.map((line, value) =>
       check(`${placeOf(line)}, ${line.type}: ${money(cost(line.price), order.currency)}`, 'items', {value}))),
     reasonField());
 }
 
 /** The cards of the till, and refresh to read them again. */
-export async function till() {
+export async function till(events) {
+  const goods = new Set(events.filter((e) => e.goods).map((e) => e.slug));
   const [report, sales] = ['till', 'sales'].map((id) => element('div', {id, className: 'stack'}));
   const sheets = element('span', {className: 'buttons'});
   let [day, wanted, rows] = ['', '', []];
@@ -41,7 +44,7 @@ export async function till() {
     rows.filter((r) => `${r.number} ${r.reference ?? ''}`.toLowerCase().includes(wanted)).slice(0, most).map((r) => [
       twoLines(r.number, r.event), twoLines(new Date(r.at).toLocaleTimeString([], {timeStyle: 'short'}), r.person),
       twoLines(methods[r.method], r.reference), r.tickets - r.returned, money(r.net, r.currency),
-      r.tickets > 0 && [papers(r.order, r.number),
+      r.tickets > 0 && [papers(r.order, r.number, goods.has(r.event)),
         rowButton('Refund', r.number, async () => await refund(r) && refresh())],
     ]), {empty: 'No sales.'}));
   const refresh = async () => {
