@@ -14,6 +14,7 @@ import (
 	"net/http/httptest"
 	"os"
 	"os/exec"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -147,15 +148,15 @@ func (p *childProcess) post(path string, body []byte, signature string) ([]byte,
 // recoverMax is the time that a restarted process may take to complete an interrupted order.
 const recoverMax = 10 * time.Second
 
-// Kills the process before and after each statement between the webhook and the tickets. Recovery relies only on a
-// restart and on Stripe's retry of unacknowledged webhooks. Each order must be issued and captured once, and the ledger
-// must reconcile.
+// Kills the process before and after each statement between the webhook and the tickets, and the capture. Recovery
+// relies only on a restart and on Stripe's retry of unacknowledged webhooks. Each order must be issued and captured
+// once, and the ledger must reconcile.
 func TestKillAtEachStatement(t *testing.T) {
 	t.Parallel()
 	db := ledgertest.Database(t)
 	proxy, dsn := startKillProxy(t, db.DSN)
 	provider := &fake.Stripe{}
-	server := httptest.NewServer(provider)
+	server := httptest.NewServer(proxy.wrapProvider(provider))
 	defer server.Close()
 	l, err := ledger.Open(t.Context(), db.DSN, ledger.Options{AllowNoFsync: true})
 	if err != nil {
@@ -164,9 +165,11 @@ func TestKillAtEachStatement(t *testing.T) {
 	defer l.Close()
 	w := &world{t: t, ledger: l}
 	shop := startChild(t, dsn, server.URL)
-	kills, slowest := 0, time.Duration(0)
-	for _, after := range []bool{false, true} {
-		for n := 1; ; n++ {
+	// Every order takes the required steps. Any other query that names the order or its payment is added when it is seen.
+	required := []string{"PaymentsNamed", "PaymentTake", "Flush", captureStep, "Issue"}
+	steps, kills := slices.Clone(required), 0
+	for i := 0; i < len(steps); i++ {
+		for _, after := range []bool{false, true} {
 			answer, ok := shop.post("/prepare", nil, "")
 			var o prepared
 			if err := json.Unmarshal(answer, &o); !ok || err != nil {
@@ -174,7 +177,7 @@ func TestKillAtEachStatement(t *testing.T) {
 			}
 			pi := provider.Pay(o.Ref)
 			body, signature := provider.Event("payment_intent.amount_capturable_updated", provider.Get(pi), time.Now())
-			proxy.arm(n, after, func() { _ = shop.cmd.Process.Kill() })
+			proxy.arm(killPlan{step: steps[i], after: after, marks: []string{o.Order.String(), pi}, kill: shop.kill})
 			_, acknowledged := shop.post("/webhook", body, signature)
 			w.until("the order is issued or the child has exited", func() bool {
 				select {
@@ -184,9 +187,18 @@ func TestKillAtEachStatement(t *testing.T) {
 					return w.storedState(o.Order) == order.Issued
 				}
 			})
-			if fired, seen := proxy.disarm(); !fired {
-				t.Logf("kill after response = %v: an order takes at most %d statements", after, seen)
-				break
+			killed, related := proxy.disarm()
+			for _, step := range related {
+				if !slices.Contains(steps, step) {
+					steps = append(steps, step)
+				}
+			}
+			at := fmt.Sprintf("%s (after response: %v)", steps[i], after)
+			if !killed {
+				if i < len(required) {
+					t.Errorf("no kill at %s", at)
+				}
+				continue
 			}
 			<-shop.exited
 			kills++
@@ -194,24 +206,20 @@ func TestKillAtEachStatement(t *testing.T) {
 			shop = startChild(t, dsn, server.URL)
 			if !acknowledged {
 				if _, ok := shop.post("/webhook", body, signature); !ok {
-					t.Errorf("statement %d: the redelivered webhook was rejected", n)
+					t.Errorf("killed at %s: the redelivered webhook was rejected", at)
 				}
 			}
 			w.until("the order is issued", func() bool { return w.storedState(o.Order) == order.Issued })
-			took := time.Since(fresh)
-			slowest = max(slowest, took)
-			if took > recoverMax {
-				t.Errorf("killed at statement %d (after response: %v): recovery took %v, want at most %v",
-					n, after, took, recoverMax)
+			if took := time.Since(fresh); took > recoverMax {
+				t.Errorf("killed at %s: recovery took %v, want at most %v", at, took, recoverMax)
 			}
 			if got := provider.Get(pi)["status"]; got != "succeeded" {
-				t.Errorf("killed at statement %d (after response: %v): payment status = %s, want succeeded", n, after, got)
+				t.Errorf("killed at %s: payment status = %s, want succeeded", at, got)
 			}
 		}
 	}
 	shop.kill()
-	t.Logf("%d kills; the slowest recovery took %v", kills,
-		slowest.Round(time.Millisecond))
+	t.Logf("%d kills at %v", kills, steps)
 	if kills < 10 {
 		t.Errorf("got %d kills, want at least 10", kills)
 	}
