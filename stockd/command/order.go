@@ -16,7 +16,7 @@ import (
 )
 
 type orderCommand struct {
-	Find    orderFind    `cmd:"" help:"Find orders by address, name, number, seat or payment."`
+	Find    orderFind    `cmd:"" help:"Find orders by address, name, number, seat, payment or reference."`
 	Correct orderCorrect `cmd:"" help:"Change an order's e-mail address."`
 	Mail    orderMail    `cmd:"" help:"Resend an order's tickets."`
 	Link    orderLink    `cmd:"" help:"Create a link to an order that is valid for seven days."`
@@ -25,12 +25,12 @@ type orderCommand struct {
 // foundOrders is the response to an order search.
 type foundOrders struct {
 	Orders []struct {
-		ID, Number, State, Currency string
-		EventName                   string `json:"event_name"`
-		FoundBy                     string `json:"found_by"`
-		Total                       int64
-		Places                      []string
-		Buyer                       contact.Contact
+		ID, Number, State, Currency, Reference string
+		EventName                              string `json:"event_name"`
+		FoundBy                                string `json:"found_by"`
+		Total                                  int64
+		Places                                 []string
+		Buyer                                  contact.Contact
 	}
 	More bool
 }
@@ -78,11 +78,11 @@ func (o *orderFind) Run(ctx context.Context, con console) error {
 		fmt.Fprintln(con.err, "warning: more orders match than are shown; add a first name, or --event")
 	}
 	out := tabwriter.NewWriter(con.out, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(out, "number\tstate\tname\temail\tevent\ttotal\tplaces\tid")
+	fmt.Fprintln(out, "number\tstate\tname\temail\tevent\ttotal\tplaces\treference\tid")
 	for _, x := range found.Orders { // Clean strips terminal control characters from buyer input
-		fmt.Fprintf(out, "%s\t%s\t%s\t%s\t%q\t%s %s\t%s\t%s\n", x.Number, x.State, contact.Clean(x.Buyer.Name),
+		fmt.Fprintf(out, "%s\t%s\t%s\t%s\t%q\t%s %s\t%s\t%s\t%s\n", x.Number, x.State, contact.Clean(x.Buyer.Name),
 			contact.Clean(x.Buyer.Email), x.EventName, money.Format(x.Total, x.Currency), x.Currency,
-			strings.Join(x.Places, ", "), x.ID)
+			strings.Join(x.Places, ", "), contact.Clean(x.Reference), x.ID)
 	}
 	return out.Flush()
 }

@@ -12,7 +12,7 @@ func TestSupportCommands(t *testing.T) {
 	n.putOnSale("0")
 	held := n.mustCall("POST", "/v1/events/fest/holds", `{"buyer":{"documents":["X-1234"]},"items":[{"seat":"N-1-1"}]}`)
 	number := n.mustCall("POST", "/v1/holds/"+held["id"].(string)+"/order",
-		`{"buyer":{"name":"Ada\u001b\nLovelace","email":"ada@example.org"}}`)["number"].(string)
+		`{"reference":"WEB-1001","buyer":{"name":"Ada\u001b\nLovelace","email":"ada@example.org"}}`)["number"].(string)
 	n.changeSecrets("withdraw", "1")
 	t.Setenv("STOCKD_URL", "http://"+n.addr[0])
 	key := " --api-key-file " + n.file("api")
@@ -21,6 +21,7 @@ func TestSupportCommands(t *testing.T) {
 		code       int
 	}{
 		{"order find lovelace ada" + key, "Ada Lovelace  ada@example.org", 0},
+		{"order find WEB-1001" + key, "N-1-1   WEB-1001", 0},
 		{"order find --json --event fest ada@example.org" + key, `"found_by":"address"`, 0},
 		{"order link --site https://example.org/ " + number + key, "https://example.org/o/#sl1", 0},
 		{"order correct lovelace lovelace@example.org" + key, "0 orders have the number", 2},

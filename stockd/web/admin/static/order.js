@@ -62,6 +62,8 @@ function cards(shown) {
   const amount = (minor) => money(minor, order.currency);
   return [
     buyerCard(shown),
+    (order.reference || order.metadata) && card('Reference and metadata', facts({'Reference': order.reference}),
+      order.metadata && facts(order.metadata)),
     card([title, stateOf(order, goods),
       may('box_office') && order.state === 'issued' && papers(order.id, order.number, goods)],
       table(title, [goods ? 'Item' : 'Place', '#Price'], order.lines.map((l) => [
@@ -71,7 +73,8 @@ function cards(shown) {
       ]), {total: ['Total', amount(order.total)]})),
     card('Payments', table('Payments', ['What', 'State', 'Id', '#Amount'], [
       ...order.payments.map((p) =>
-        [twoLines('Payment', p.provider), badge(paymentStates[p.state] ?? p.state), p.id, amount(order.total)]),
+        [twoLines('Payment', p.provider), badge(paymentStates[p.state] ?? p.state), twoLines(p.id, p.reference),
+          amount(order.total)]),
       ...(order.refunds ?? []).map((r) => [twoLines('Refund', r.reason), badge(r.state), r.id, amount(-r.amount)]),
     ], {empty: 'Nobody has started to pay.'})),
   ];

@@ -12,7 +12,8 @@ function row(o, events) {
   const others = o.places.length - placesMax;
   const event = events.find((e) => e.id === o.event) ?? {};
   return [
-    twoLines(link(spoken(o.number), `/admin/orders?order=${o.id}`), when(o.created_at)),
+    [twoLines(link(spoken(o.number), `/admin/orders?order=${o.id}`), when(o.created_at)),
+      o.reference && element('small', {}, element('bdi', {}, o.reference))],
     twoLines(element('bdi', {}, o.buyer.name ?? '–'), o.buyer.email),
     twoLines(o.event_name, !event.goods && when(o.starts_at, zoneOf(event))),
     twoLines(o.places.slice(0, placesMax).join(', '), others > 0 && `and ${others} more`),
@@ -45,7 +46,8 @@ export async function ordersPage(page) {
   };
   const search = form({id: 'search', submit: 'Find', action},
     field('Find an order', 'text', {type: 'search', required: true, maxLength: 300, spellcheck: false,
-      value: last?.text, help: 'E-mail address, name, order number, payment, or a seat such as 105 row 4 seat 1'}),
+      value: last?.text,
+      help: 'E-mail address, name, order number, reference, payment, or a seat such as 105 row 4 seat 1'}),
     choice('Event', 'event', [['', 'All events'],
       ...events.map((e) => [e.slug, e.goods ? e.name : `${e.name} · ${when(e.starts_at, zoneOf(e))}`])],
     {value: last?.event}));
