@@ -44,7 +44,7 @@ BEGIN
                     WHEN NOT r.paid OR h.state <> ledger.hold_state('ended') THEN 5
                     WHEN cardinality(h.ended_seats) = h.quantity
                         THEN CASE WHEN json_array_length(r.lines) = h.quantity THEN 1 ELSE 3 END
-                    WHEN h.decided_at > p_now - interval '1 minute' THEN 3 -- its legs are being freed
+                    WHEN h.decided_at > p_now - interval '1 minute' THEN 3 -- its segments are being freed
                     ELSE 5 END AS code
           FROM ROWS FROM (json_to_recordset(p_requests) AS (hold uuid, order_id uuid, payment uuid, provider text,
                    ref text, key uuid, paid boolean, api_key uuid, buyer text, total bigint, currency text, ip inet,

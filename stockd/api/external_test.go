@@ -115,6 +115,7 @@ func TestExternalPayments(t *testing.T) {
 		"deadline": unreportedPaymentExpires, "refund": shopSendsRefunds, "chargeback": chargebackVoidsTickets,
 		"documents": externalSaleGetsNoDocuments, "access": shopReachesOnlyExternalOrders, "free": freeOrderAwaitsOutcome,
 		"annotations": annotationsFollowTheOrder, "oversized": badAnnotationsAreRejected,
+		"interrupted": outcomeCompletesInterruptedStart,
 	} {
 		t.Run(slug, func(t *testing.T) { test(t, newOwnShopTest(t, c, slug)) })
 	}
@@ -169,6 +170,24 @@ func outcomeFollowsPin(t *testing.T, c *ownShopTest) {
 	c.await(order, "issued")
 	c.unchanged(func() { c.wantState(c.report("3", "paid", "", key("the-report")), 200, "issued") })
 	c.awaitFree(2)
+}
+
+// A node that fails between storing a payment and pinning its seats leaves a paying order whose seats are only held.
+func outcomeCompletesInterruptedStart(t *testing.T, c *ownShopTest) {
+	for i, items := range []string{`{"seat":"N-1-1"}`, `{"seat":"N-1-3"},{"area":"floor"}`} {
+		order, _ := c.order(items)
+		reference, id := fmt.Sprint(i), strings.TrimPrefix(order.string("id"), rest.PrefixOrder)
+		if attempt := c.query(`SELECT ledger.external_begin($1, 1, false, gen_random_uuid(), 'adyen', $2,
+			gen_random_uuid(), now() + interval '5 minutes', now())`, id, c.slug+reference); attempt != "1" {
+			t.Fatalf("the attempt is %s", attempt)
+		}
+		c.wantState(c.report(reference, "paid", ""), 201, "paid", "issued")
+		if issued := c.await(order, "issued"); len(issued.Refunds) > 0 || issued.Payments[0].State != "captured" ||
+			c.query(`SELECT count(*) FROM ledger.late_payments WHERE order_id = $1`, id) != "0" {
+			t.Errorf("the payment did not buy the held seats: %+v", issued)
+		}
+	}
+	c.awaitFree(3)
 }
 
 func conflictsChangeNothing(t *testing.T, c *ownShopTest) {

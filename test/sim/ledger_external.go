@@ -11,8 +11,8 @@ import (
 
 // This file implements external payments, following ledger/functions/payment_external.sql.
 
-// legsFreedWithin is how long after the end of a multi-segment hold the ledger waits for its seats, in milliseconds.
-const legsFreedWithin = 60_000
+// segmentsFreedWithin is how long after the end of a multi-segment hold the ledger waits for its seats, in milliseconds.
+const segmentsFreedWithin = 60_000
 
 // recordEndedSeats stores the freed seats of a hold that has ended without an order, for a payment reported later.
 func (f *flush) recordEndedSeats() error {
@@ -73,7 +73,7 @@ func (l *Ledger) openCode(h *holdRow, lines int, paid bool, now int64) steps.Ope
 		return steps.OpenHoldEnded
 	case len(h.endedSeats) == int(h.Quantity):
 		code = steps.OpenExpired
-	case h.wide() && h.endedAt > now-legsFreedWithin:
+	case h.wide() && h.endedAt > now-segmentsFreedWithin:
 		return steps.OpenBusy
 	default:
 		return steps.OpenHoldEnded
