@@ -102,8 +102,8 @@ SELECT m.id, m.reason, m.actor, m.begun_at, m.finished_at, e.currency, o.open, o
                        ledger.order_state('cancelled'), ledger.order_state('refunded'))) o,
        LATERAL (SELECT count(*) FILTER (WHERE f.mass = m.id)::bigint AS refunds,
                     coalesce(sum(f.amount) FILTER (WHERE f.mass = m.id), 0)::bigint AS amount,
-                    count(*) FILTER (WHERE y.status = 'sent')::bigint AS sent,
-                    coalesce(sum(f.amount) FILTER (WHERE y.status = 'sent'), 0)::bigint AS amount_sent,
+                    count(*) FILTER (WHERE y.status IN ('sent', 'desk'))::bigint AS sent,
+                    coalesce(sum(f.amount) FILTER (WHERE y.status IN ('sent', 'desk')), 0)::bigint AS amount_sent,
                     count(*) FILTER (WHERE y.status = 'failed')::bigint AS failed,
                     count(*) FILTER (WHERE y.status = 'failed' AND EXISTS (SELECT 1 FROM ledger.outbox j
                         WHERE j.dedup = 'refund:' || f.id::text AND j.dead_at = f.rejected_at))::bigint AS rejected,
@@ -116,7 +116,8 @@ SELECT m.id, m.reason, m.actor, m.begun_at, m.finished_at, e.currency, o.open, o
                   FROM ledger.orders x JOIN ledger.refunds f ON f.order_id = x.id,
                        LATERAL (SELECT CASE WHEN p.external AND f.state <> 'sent' THEN 'external'
                                             WHEN f.mass IS DISTINCT FROM m.id THEN 'earlier'
-                                            WHEN p.provider = 'desk' THEN 'desk' ELSE f.state END AS status
+                                            WHEN p.provider = 'desk' AND f.state = 'sent' THEN 'desk'
+                                            ELSE f.state END AS status
                                   FROM ledger.payments p WHERE p.id = f.payment OFFSET 0) y
                  WHERE x.event = m.event) r
  WHERE m.event = $1
@@ -145,7 +146,7 @@ type MassRefundGetRow struct {
 
 // Returns the progress of an event's mass refund. open counts orders that are paid, can still be paid or are being
 // refunded. failed counts refunds that the provider could not send, including rejected ones, which are not retried.
-// Box office refunds move no money, so they do not count as sent. external counts all refunds of the event that a shop
+// box_office counts the sent refunds that staff must pay out. external counts all refunds of the event that a shop
 // has yet to send, and open_external the open orders that wait for nothing else.
 func (q *Queries) MassRefundGet(ctx context.Context, event stock.EventID) (MassRefundGetRow, error) {
 	row := q.db.QueryRowContext(ctx, MassRefundGet, event)

@@ -63,6 +63,11 @@ func TestExternalSettlementAndCancellation(t *testing.T) {
 		"the shop must pay back 100.00 EUR in 2 refunds", boxOffice); strings.Contains(out, done) {
 		t.Error(out)
 	}
+	// The API counts a box office refund as sent, like the refund's own state.
+	if r := c.do(0, "GET", c.path+"/cancellation", "", bearerKey(opsKey)); r.body["sent"] != 2.0 ||
+		r.body["amount_sent"] != 10000.0 || r.body["box_office"] != 1.0 {
+		t.Errorf("%s", r.text)
+	}
 	c.command(0, []string{"refund", "unpaid"}, `adyen "owed earlier"`, "2 external refunds are owed by the shop")
 	if out := c.command(0, []string{"reconcile"}, "2 refunds of external payments are owed"); strings.Contains(out,
 		"rejected") {

@@ -58,8 +58,8 @@ func (c *cancellationView) printOwed(out io.Writer) {
 
 func (c *cancellationView) String() string {
 	text := fmt.Sprintf("%d refunds decided, %s %s; %d sent, %s %s; %d orders open", c.Refunds,
-		money.Format(c.Amount, c.Currency), c.Currency, c.Sent,
-		money.Format(c.AmountSent, c.Currency), c.Currency, c.Open)
+		money.Format(c.Amount, c.Currency), c.Currency, c.Sent-c.BoxOffice,
+		money.Format(c.AmountSent-c.AmountBoxOffice, c.Currency), c.Currency, c.Open)
 	if c.Failed > c.Rejected {
 		text += fmt.Sprintf("; %d could not be sent and are tried again", c.Failed-c.Rejected)
 	}

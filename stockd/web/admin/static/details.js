@@ -82,8 +82,9 @@ function ending({event, again}) {
 
 async function cancelled({event, again}) {
   const c = await get(pathOf(event, '/cancellation'));
+  const [sent, amountSent] = [c.sent - (c.box_office ?? 0), c.amount_sent - (c.amount_box_office ?? 0)];
   return card(['This event is cancelled', !c.finished_at && button('Refresh', again)], element('p', {}, c.reason),
-    hint(`${number(c.sent)} of ${count(c.refunds, 'refund')} sent: ${money(c.amount_sent, c.currency)}. `,
+    hint(`${number(sent)} of ${count(c.refunds, 'refund')} sent: ${money(amountSent, c.currency)}. `,
       c.external ? `The shop must pay back ${money(c.amount_external, c.currency)}. ` : '',
       c.box_office ? `The box office must pay back ${money(c.amount_box_office, c.currency)}. ` : '',
       c.finished_at ? 'Nothing is open.' : `${count(c.open, 'order')} still open.`));
