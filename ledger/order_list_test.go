@@ -27,7 +27,7 @@ func TestOrderListsReadOnlyTheirPage(t *testing.T) {
 		state) SELECT id, id, 1, 'adyen', 'PSP-' || reference, '', id, 0, 'EUR', 'created' FROM ledger.orders
 		WHERE state = 4`)
 	page := func(state int, reference, provider, payment string, age time.Duration) []any {
-		return []any{b.event, state, reference, provider, payment, time.Time{}, time.Now().Add(-age), uuid.Nil, 11}
+		return []any{b.event, state, reference, provider, payment, time.Time{}, time.Now().Add(-age), uuid.Nil, 11, 2000}
 	}
 	events := pq.Array([]int32{int32(b.event)})
 	for _, prepare := range []string{"VACUUM ledger.orders", "ANALYZE ledger.orders, ledger.payments"} {
@@ -42,6 +42,7 @@ func TestOrderListsReadOnlyTheirPage(t *testing.T) {
 			"empty state":      {db.OrdersPage, page(10, "", "", "", 0)},
 			"reference":        {db.OrdersPage, page(0, "WEB-19000", "", "", 0)},
 			"provider":         {db.OrdersPage, page(0, "", "adyen", "", 0)},
+			"rare provider":    {db.OrdersPage, append(page(0, "", "adyen", "", 4*time.Hour)[:9], 20)},
 			"unknown provider": {db.OrdersPage, page(0, "", "mollie", "", 0)},
 			"payment":          {db.OrdersPage, page(0, "", "", "PSP-WEB-9000", 0)},
 			"SearchReference":  {db.SearchReference, []any{"WEB-19000", events, 51}},

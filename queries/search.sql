@@ -71,5 +71,6 @@ SELECT o.id, o.event, o.state, o.total, o.currency, o.created_at,
 
 -- The function is in ledger/functions/order_list.sql.
 -- name: OrdersPage :one
-SELECT ledger.orders_page(@event::int, @state::int, @reference::text, @provider::text, @payment_reference::text,
-    @created_from::timestamptz, @created_before::timestamptz, @before_id::uuid, @most::int)::uuid[];
+SELECT p.ids::uuid[] AS ids, coalesce(p.examined_to, '00000000-0000-0000-0000-000000000000')::uuid AS examined_to
+  FROM ledger.orders_page(@event::int, @state::int, @reference::text, @provider::text, @payment_reference::text,
+      @created_from::timestamptz, @created_before::timestamptz, @before_id::uuid, @most::int, @examine::int) p;

@@ -79,8 +79,9 @@ func (q *Queries) OrdersFound(ctx context.Context, ids []uuid.UUID, events []int
 }
 
 const OrdersPage = `-- name: OrdersPage :one
-SELECT ledger.orders_page($1::int, $2::int, $3::text, $4::text, $5::text,
-    $6::timestamptz, $7::timestamptz, $8::uuid, $9::int)::uuid[]
+SELECT p.ids::uuid[] AS ids, coalesce(p.examined_to, '00000000-0000-0000-0000-000000000000')::uuid AS examined_to
+  FROM ledger.orders_page($1::int, $2::int, $3::text, $4::text, $5::text,
+      $6::timestamptz, $7::timestamptz, $8::uuid, $9::int, $10::int) p
 `
 
 type OrdersPageParams struct {
@@ -93,10 +94,16 @@ type OrdersPageParams struct {
 	CreatedBefore    time.Time
 	BeforeID         uuid.UUID
 	Most             int32
+	Examine          int32
+}
+
+type OrdersPageRow struct {
+	Ids        []uuid.UUID
+	ExaminedTo uuid.UUID
 }
 
 // The function is in ledger/functions/order_list.sql.
-func (q *Queries) OrdersPage(ctx context.Context, arg OrdersPageParams) ([]uuid.UUID, error) {
+func (q *Queries) OrdersPage(ctx context.Context, arg OrdersPageParams) (OrdersPageRow, error) {
 	row := q.db.QueryRowContext(ctx, OrdersPage,
 		arg.Event,
 		arg.State,
@@ -107,10 +114,11 @@ func (q *Queries) OrdersPage(ctx context.Context, arg OrdersPageParams) ([]uuid.
 		arg.CreatedBefore,
 		arg.BeforeID,
 		arg.Most,
+		arg.Examine,
 	)
-	var column_1 []uuid.UUID
-	err := row.Scan(pq.Array(&column_1))
-	return column_1, err
+	var i OrdersPageRow
+	err := row.Scan(pq.Array(&i.Ids), &i.ExaminedTo)
+	return i, err
 }
 
 const SearchBuyer = `-- name: SearchBuyer :many

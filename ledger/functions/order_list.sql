@@ -14,14 +14,15 @@ $$;
 -- newest first. The state 0 and empty strings match all orders.
 --
 -- The statement reads one range of the most selective index, or merges one range of orders_list for each state, and
--- stops when the page is full. OFFSET 0 and the settings keep that plan whatever the statistics are.
+-- stops when the page is full. OFFSET 0 and the settings keep that plan whatever the statistics are. No index has the
+-- provider, so the statement also stops after examining p_examine orders. examined_to is then the last of them.
 CREATE OR REPLACE FUNCTION ledger.orders_page(p_event int, p_state int, p_reference text, p_provider text,
-    p_payment_ref text, p_from timestamptz, p_before timestamptz, p_before_id uuid, p_limit int) RETURNS uuid[]
+    p_payment_ref text, p_from timestamptz, p_before timestamptz, p_before_id uuid, p_limit int, p_examine int,
+    OUT ids uuid[], OUT examined_to uuid)
 LANGUAGE plpgsql STABLE SET enable_sort = off SET enable_incremental_sort = off SET jit = off AS $$
 DECLARE
     v_ranges text[];
     v_paid uuid[];
-    v_page uuid[];
 BEGIN
     IF p_payment_ref <> '' THEN
         v_ranges := ARRAY['id = ANY ($10)'];
@@ -33,7 +34,8 @@ BEGIN
             SELECT (SELECT x.order_id FROM ledger.payments x WHERE x.id = d.payment AND p_provider IN ('', x.provider))
               FROM ledger.desk_payments d WHERE lower(d.reference) = lower(p_payment_ref) AND d.reference <> '');
     ELSIF p_provider <> '' AND p_provider <> ALL (ledger.payment_providers()) THEN
-        RETURN '{}';
+        ids := '{}';
+        RETURN;
     ELSIF p_reference <> '' THEN
         v_ranges := ARRAY['reference = $3'];
     ELSE
@@ -41,14 +43,18 @@ BEGIN
                            WHERE n.state = coalesce(nullif(p_state, 0), n.state));
     END IF;
     EXECUTE format($q$
-        SELECT ARRAY(SELECT o.id FROM (SELECT * FROM (%s) u ORDER BY created_at DESC, id DESC OFFSET 0) o
-            WHERE o.event = $1 AND $2 IN (0, o.state) AND $3 IN ('', o.reference)
-              AND ($4 = '' OR $4 = ANY (ARRAY(SELECT p.provider FROM ledger.payments p WHERE p.order_id = o.id)))
-            LIMIT $9)$q$,
+        SELECT coalesce(array_agg(id) FILTER (WHERE matches), '{}'), (array_agg(id) FILTER (WHERE n = $11))[1]
+          FROM (SELECT * FROM (
+                    SELECT o.id, row_number() OVER (ROWS UNBOUNDED PRECEDING) AS n, $4 = ''
+                           OR $4 = ANY (ARRAY(SELECT p.provider FROM ledger.payments p WHERE p.order_id = o.id))
+                           AS matches
+                      FROM (SELECT * FROM (%s) u ORDER BY created_at DESC, id DESC OFFSET 0) o
+                     WHERE o.event = $1 AND $2 IN (0, o.state) AND $3 IN ('', o.reference) LIMIT $11) examined
+                 WHERE matches OR n = $11 LIMIT $9) page$q$,
         (SELECT string_agg(format('(SELECT id, event, state, reference, created_at FROM ledger.orders WHERE %s
              AND created_at >= $6 AND (created_at, id) < ($7, $8) ORDER BY created_at DESC, id DESC)', r),
              ' UNION ALL ') FROM unnest(v_ranges) r))
-       INTO v_page
-      USING p_event, p_state, p_reference, p_provider, p_payment_ref, p_from, p_before, p_before_id, p_limit, v_paid;
-    RETURN v_page;
+       INTO ids, examined_to
+      USING p_event, p_state, p_reference, p_provider, p_payment_ref, p_from, p_before, p_before_id, p_limit, v_paid,
+            p_examine;
 END $$;

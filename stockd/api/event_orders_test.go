@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"ticketrush/stockd/internal/rest"
 	"ticketrush/stockd/internal/rest/orders"
 )
 
@@ -28,8 +29,8 @@ func (c *ownShopTest) listed(query string, between func(last string)) (ids []str
 		if !page.HasMore {
 			return ids
 		}
-		cursor = "&starting_after=" + ids[len(ids)-1]
-		between(ids[len(ids)-1])
+		cursor = "&starting_after=" + page.NextCursor
+		between(page.NextCursor)
 	}
 }
 
@@ -58,7 +59,7 @@ func TestEventOrders(t *testing.T) {
 	c := newOwnShopCluster(t, 2)
 	for slug, test := range map[string]func(*testing.T, *ownShopTest){
 		"filters": listIsFiltered, "paging": pagesSurviveWrites, "invalid": badListQueriesAreRejected,
-		"references": referencesAreFound,
+		"references": referencesAreFound, "rare": rareProviderTakesSeveralRequests,
 	} {
 		t.Run(slug, func(t *testing.T) { test(t, newOwnShopTest(t, c, slug)) })
 	}
@@ -127,6 +128,23 @@ func pagesSurviveWrites(t *testing.T, c *ownShopTest) {
 	}
 }
 
+func rareProviderTakesSeveralRequests(t *testing.T, c *ownShopTest) {
+	older, newer := c.sell("rare 1", "").string("id"), c.sell("rare 2", "").string("id")
+	// The newer order is the last that the second request examines.
+	c.execute(`SET LOCAL session_replication_role = replica;
+		INSERT INTO ledger.orders(id, event, hold, state, ver, buyer_ref, total, currency, hold_until, created_at)
+		SELECT gen_random_uuid(), event, hold, ledger.order_state('expired'), 1, '', 0, currency, hold_until,
+			created_at + interval '1 second' FROM ledger.orders, generate_series(1, 3999) WHERE 'ord_' || id = '` + newer + `'`)
+	if page := c.page("provider=adyen"); len(page.Orders) != 0 || !page.HasMore {
+		t.Errorf("the first page is %+v, want an empty one with a cursor", page)
+	}
+	requests := 1
+	if got := c.listed("provider=adyen", func(string) { requests++ }); !slices.Equal(got, []string{newer, older}) ||
+		requests != 3 {
+		t.Errorf("%d requests listed %v, want 3 requests, %s and %s", requests, got, newer, older)
+	}
+}
+
 func badListQueriesAreRejected(t *testing.T, c *ownShopTest) {
 	foreign := newOwnShopTest(t, c.cluster, "foreign").sell("foreign", "").string("id")
 	for _, query := range []string{
@@ -172,5 +190,8 @@ func referencesAreFound(t *testing.T, c *ownShopTest) {
 		t.Errorf("the export is %q, want rows that end in %q", rows, want)
 	}
 	c.do(0, "GET", export+"orders?event=unknown", "", ops).want(t, 422, "invalid")
-	c.do(0, "GET", export+"settlement?event="+c.slug, "", ops).want(t, 400, "malformed")
+	ignored := c.do(0, "GET", export+"settlement?event="+c.slug, "", ops).want(t, 200, "")
+	if warning := ignored.header.Get(rest.WarningHeader); !strings.Contains(warning, "event is ignored") {
+		t.Errorf("the warning is %q", warning)
+	}
 }

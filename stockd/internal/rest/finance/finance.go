@@ -70,7 +70,9 @@ func (s *Server) Export(w http.ResponseWriter, r *http.Request) error {
 		}
 	}
 	file := of.Kind
-	if name := q.Get("event"); name != "" {
+	if name := q.Get("event"); name != "" && of.Kind == "settlement" {
+		rest.Warn(w, "The parameter event is ignored, because settlement lines belong to no event.")
+	} else if name != "" {
 		ev, ok := s.EventByName(name)
 		if !ok || !key.CoversEvent(ev) {
 			return problem.InvalidField("event", "The API key has no such event. Name its slug or id, or leave it out.")

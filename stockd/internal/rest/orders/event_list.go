@@ -27,9 +27,12 @@ const (
 	pageMax     = 100
 )
 
+// examinedMax is the number of orders that one request examines for the provider filter, which has no index.
+const examinedMax = 2000
+
 // orderPager is the optional method of the node's ledger that selects a page of orders.
 type orderPager interface {
-	OrdersPage(ctx context.Context, filter db.OrdersPageParams) ([]uuid.UUID, error)
+	OrdersPage(ctx context.Context, filter db.OrdersPageParams) (db.OrdersPageRow, error)
 }
 
 // ListedOrderDoc is the JSON form of an order in a list.
@@ -41,8 +44,9 @@ type ListedOrderDoc struct {
 
 // PageDoc is one page of an event's orders.
 type PageDoc struct {
-	Orders  []ListedOrderDoc `json:"orders"`
-	HasMore bool             `json:"has_more"`
+	Orders     []ListedOrderDoc `json:"orders"`
+	HasMore    bool             `json:"has_more"`
+	NextCursor string           `json:"next_cursor,omitempty"`
 }
 
 // ListEventOrders handles GET /v1/events/{ev}/orders. Orders are sorted by creation time and ID, which never change, so
@@ -67,13 +71,20 @@ func (s *Server) ListEventOrders(w http.ResponseWriter, r *http.Request) error {
 		return problem.New(problem.NotFound, "This node does not list orders.")
 	}
 	limit := int(filter.Most)
-	filter.Event, filter.Most = int32(ev.Number), filter.Most+1
-	ids, err := pager.OrdersPage(r.Context(), filter)
+	filter.Event, filter.Most, filter.Examine = int32(ev.Number), filter.Most+1, examinedMax
+	found, err := pager.OrdersPage(r.Context(), filter)
 	if err != nil {
 		return err
 	}
-	page := PageDoc{HasMore: len(ids) > limit}
-	if page.Orders, err = s.listedOrders(r.Context(), ev, ids[:min(len(ids), limit)]); err != nil {
+	ids, next := found.Ids, found.ExaminedTo
+	if len(ids) > limit {
+		ids, next = ids[:limit], ids[limit-1]
+	}
+	page := PageDoc{HasMore: next != uuid.Nil}
+	if page.HasMore {
+		page.NextCursor = rest.PrefixOrder + next.String()
+	}
+	if page.Orders, err = s.listedOrders(r.Context(), ev, ids); err != nil {
 		return err
 	}
 	return rest.WriteJSON(w, http.StatusOK, page)
@@ -152,13 +163,13 @@ func parseTime(f *problem.FieldErrors, name, value string) time.Time {
 func (s *Server) applyCursor(ctx context.Context, ev *rest.Event, cursor string, filter *db.OrdersPageParams) error {
 	id, ok := rest.ParseID(cursor, rest.PrefixOrder)
 	if !ok {
-		return problem.InvalidField("starting_after", "Must be the id of the last order of the previous page: ord_….")
+		return problem.InvalidField("starting_after", "Must be the next_cursor of the previous page: ord_….")
 	}
 	last, err := s.Checkout.Read(ctx, id, false)
 	switch {
 	case errors.Is(err, order.ErrNotFound), err == nil && last.Event != ev.Number:
 		return problem.InvalidField("starting_after",
-			"The event has no such order. Send the id of the last order of the previous page.")
+			"The event has no such order. Send the next_cursor of the previous page.")
 	case err == nil && last.CreatedAt.Before(filter.CreatedBefore):
 		filter.CreatedBefore, filter.BeforeID = last.CreatedAt, id
 	}
