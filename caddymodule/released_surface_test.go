@@ -109,23 +109,12 @@ func TestReleasedCommandsFlagsAndSettingsRemain(t *testing.T) {
 	}
 }
 
-// describedDefault matches a property's default, which the document states in the description.
-var describedDefault = regexp.MustCompile("Default: `?([^`]*?)`?\\.\\s*$")
-
 // addContract adds the names in a part of an OpenAPI document: routes, parameters, statuses, headers, fields, types
 // and enum values. It skips prose, and the constraints that a later version may relax.
 func (s surface) addContract(path string, value any) {
 	switch value := value.(type) {
 	case map[string]any:
-		if text, ok := value["description"].(string); ok {
-			if m := describedDefault.FindStringSubmatch(text); m != nil {
-				s.add("%s default: %s", path, m[1])
-			}
-		}
 		for key, child := range value {
-			if key == "x-other-content" {
-				key = "content"
-			}
 			skipped := slices.Contains([]string{"description", "summary", "title", "example", "examples", "tags", "required",
 				"minimum", "maximum", "minLength", "maxLength", "minItems", "maxItems", "pattern"}, key)
 			if !skipped || strings.HasSuffix(path, " properties") {

@@ -1,12 +1,16 @@
 package api
 
 import (
+	"errors"
+	"net/http"
+	"net/http/httptest"
 	"strings"
 	"testing"
 
 	"github.com/pb33f/libopenapi-validator/schema_validation"
 	"github.com/pb33f/libopenapi/datamodel/high/base"
 	v3 "github.com/pb33f/libopenapi/datamodel/high/v3"
+	"go.yaml.in/yaml/v3"
 
 	"ticketrush/internal/testkit/contracttest"
 )
@@ -163,11 +167,21 @@ func untypedAlternatives(doc any, at string) (list []string) {
 
 func TestContractGeneratesUsableTypes(t *testing.T) {
 	t.Parallel()
+	w := httptest.NewRecorder()
+	err := new(server).getContract(w, httptest.NewRequest(http.MethodGet, "/v1/openapi.yaml?variant=typescript", nil))
 	var doc any
-	if err := model(t).Index.GetRootNode().Decode(&doc); err != nil {
+	if err := errors.Join(err, yaml.Unmarshal(w.Body.Bytes(), &doc)); err != nil {
 		t.Fatal(err)
 	}
 	for _, hazard := range contracttest.FindGeneratorHazards(doc) {
 		t.Error(hazard)
+	}
+	for _, want := range []string{"Default: fail.", "Default: 1200.", "#/components/schemas/Availability'", "text/csv"} {
+		if !strings.Contains(w.Body.String(), want) {
+			t.Errorf("the variant lacks %q", want)
+		}
+	}
+	if w.Header().Get("ETag") == contractTag {
+		t.Error("the variant has the ETag of the complete document")
 	}
 }

@@ -35,11 +35,17 @@ func (s *server) getMetrics(w http.ResponseWriter, r *http.Request) error {
 
 func (s *server) getContract(w http.ResponseWriter, r *http.Request) error {
 	w.Header().Set("Cache-Control", "public, max-age=60")
-	if rest.NotModified(w, r, contractTag) {
+	document, tag := Contract, contractTag
+	if variant := r.URL.Query().Get("variant"); variant == "typescript" {
+		document, tag = typeScriptContract()
+	} else if variant != "" {
+		rest.Warn(w, "An unknown variant is ignored. The only variant is typescript.")
+	}
+	if rest.NotModified(w, r, tag) {
 		return nil
 	}
 	w.Header().Set("Content-Type", "application/yaml")
-	w.Write(Contract)
+	w.Write(document)
 	return nil
 }
 

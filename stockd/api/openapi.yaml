@@ -22,9 +22,6 @@ info:
     document in sales by name. The site identifies the account with `X-Account-Token`, a JWT that it signs, or `buyer.account` with its API key. Without one the account's limit
     counts per visitor, unless the operator requires a token (401, account-token). A token is always required if the event has no waiting room to identify visitors.
 
-    **Formats.** A response's `content` has only JSON if the operation returns JSON, so that generated clients get one result type. `x-other-content` lists the
-    formats that a request can select instead, such as CSV.
-
     **Retries.** 429 and 503 carry `Retry-After`. 409 key-in-flight, 503 segment-moving and 503 limit-busy also carry `X-Stockd-Retry-After-Ms`: retry the request with the same key.
     503 ledger-halted means that the ledger has lost commits. Until the operator ends the halt, nothing is held, ordered, paid, refunded, transferred or invoiced. Reads, check-ins and webhooks work.
   license: {name: Proprietary, url: about:blank}
@@ -250,7 +247,6 @@ paths:
           description: The batch with its codes.
           content:
             application/json: {schema: {$ref: '#/components/schemas/CodeBatch'}}
-          x-other-content:
             text/csv: {schema: {type: string}}
             application/vnd.openxmlformats-officedocument.spreadsheetml.sheet: {schema: {type: string, format: binary}}
         '404': {$ref: '#/components/responses/NotFound'}
@@ -398,7 +394,6 @@ paths:
           description: The till report.
           content:
             application/json: {schema: {$ref: '#/components/schemas/Till'}}
-          x-other-content:
             text/csv: {schema: {type: string}}
             application/vnd.openxmlformats-officedocument.spreadsheetml.sheet: {schema: {type: string, format: binary}}
         default: {$ref: '#/components/responses/Refused'}
@@ -421,7 +416,6 @@ paths:
           description: The guests.
           content:
             application/json: {schema: {$ref: '#/components/schemas/Guests'}}
-          x-other-content:
             text/csv: {schema: {type: string}}
             application/vnd.openxmlformats-officedocument.spreadsheetml.sheet: {schema: {type: string, format: binary}}
         default: {$ref: '#/components/responses/Refused'}
@@ -476,7 +470,6 @@ paths:
           description: The report. Rows follow the event's order of their keys, and empty rows are omitted.
           content:
             application/json: {schema: {$ref: '#/components/schemas/Report'}}
-          x-other-content:
             text/csv: {schema: {type: string}}
             application/vnd.openxmlformats-officedocument.spreadsheetml.sheet: {schema: {type: string, format: binary}}
         '401': {$ref: '#/components/responses/Unauthorized'}
@@ -723,7 +716,6 @@ paths:
           headers: {ETag: {$ref: '#/components/headers/ETag'}, Cache-Control: {$ref: '#/components/headers/CacheControl'}}
           content:
             application/json: {schema: {$ref: '#/components/schemas/Availability'}}
-          x-other-content:
             application/vnd.ticketrush.avail: {schema: {type: string, format: binary}}
         '304': {$ref: '#/components/responses/NotModified'}
         '404': {$ref: '#/components/responses/NotFound'}
@@ -970,18 +962,18 @@ paths:
       tags: [orders]
       summary: List an event's orders, newest first.
       description: |
-        An order must match all filters. While `has_more` is true, repeat the request with the last order's ID in `starting_after`. An order's position
+        An order must match all filters. While `has_more` is true, repeat the request with `next_cursor` in `starting_after`. An order's position
         never changes, so concurrent writes cause no order to be skipped or repeated. Orders that are opened after the first page may be missing.
       security: [{apiKey: [sell]}, {apiKey: [support]}, {apiKey: [finance]}]
       parameters:
         - {name: state, in: query, schema: {$ref: '#/components/schemas/OrderState'}}
         - {name: reference, in: query, description: "The order's exact reference.", schema: {type: string, minLength: 1, maxLength: 200}}
-        - {name: provider, in: query, description: 'Only orders with a payment at this provider, successful or not.', schema: {type: string, pattern: '^[a-z][a-z0-9_-]{0,31}$'}}
+        - {name: provider, in: query, description: 'Only orders with a payment at this provider, successful or not. A request examines at most 2,000 orders, so a page may be short or empty although has_more is true.', schema: {type: string, pattern: '^[a-z][a-z0-9_-]{0,31}$'}}
         - {name: payment_reference, in: query, description: "A payment's identifier at its provider, or its reference at the box office.", schema: {type: string, minLength: 1, maxLength: 200}}
         - {name: created_from, in: query, description: Only orders opened at or after this time., schema: {type: string, format: date-time}}
         - {name: created_before, in: query, description: Only orders opened before this time., schema: {type: string, format: date-time}}
         - {name: limit, in: query, description: The maximum number of orders., schema: {type: integer, minimum: 1, maximum: 100, default: 10}}
-        - {name: starting_after, in: query, description: The ID of the last order of the previous page., schema: {$ref: '#/components/schemas/OrderID'}}
+        - {name: starting_after, in: query, description: 'The next_cursor of the previous page, or the ID of any order of the event.', schema: {$ref: '#/components/schemas/OrderID'}}
       responses:
         '200':
           description: One page.
@@ -1412,7 +1404,7 @@ paths:
       requestBody:
         content:
           application/json:
-            schema: {type: object, additionalProperties: false, properties: {ttl_s: {type: integer, description: 'Default: 604800.', minimum: 60, maximum: 7776000}}}
+            schema: {type: object, additionalProperties: false, properties: {ttl_s: {type: integer, minimum: 60, maximum: 7776000, default: 604800}}}
             example: {ttl_s: 86400}
       responses:
         '201':
@@ -1538,7 +1530,6 @@ paths:
           headers: {Cache-Control: {$ref: '#/components/headers/CacheControl'}}
           content:
             application/json: {schema: {$ref: '#/components/schemas/Ticket'}}
-          x-other-content:
             image/svg+xml: {schema: {type: string}}
             image/png: {schema: {type: string, format: binary}}
             text/html: {schema: {type: string}}
@@ -1625,7 +1616,7 @@ paths:
             schema:
               type: object
               additionalProperties: false
-              properties: {ttl_s: {type: integer, minimum: 60, maximum: 5184000, description: 'The offer''s TTL. It expires no later than the event''s deadline for transfers. Default: 259200.'}}
+              properties: {ttl_s: {type: integer, minimum: 60, maximum: 5184000, default: 259200, description: The offer's TTL. It expires no later than the event's deadline for transfers.}}
             example: {ttl_s: 86400}
       responses:
         '200': &offer
@@ -2029,6 +2020,13 @@ paths:
       operationId: getContract
       tags: [operation]
       summary: Get this OpenAPI document.
+      parameters:
+        - name: variant
+          in: query
+          description: |
+            `typescript` selects the input for openapi-typescript. That generator makes a field with a default required, and merges a response's formats into a union.
+            The variant therefore states the defaults of fields in their descriptions, and lists only JSON for a response that has it.
+          schema: {type: string, enum: [typescript]}
       responses:
         '200':
           description: The document.
@@ -2195,7 +2193,7 @@ paths:
         - {name: locale, in: query, schema: {type: string, maxLength: 35}, description: "For csv, the locale of the spreadsheet program that will open the file.", example: de-DE}
         - {name: from, in: query, schema: {type: string, format: date}, description: The first business day.}
         - {name: to, in: query, schema: {type: string, format: date}, description: 'The last business day, which is included.'}
-        - {name: event, in: query, schema: {type: string}, description: 'Only this event, by slug or ID. Settlement lines belong to no event.'}
+        - {name: event, in: query, schema: {type: string}, description: 'Only this event, by slug or ID. Settlement lines belong to no event, so their export ignores it with a warning.'}
       responses:
         '200':
           description: The rows. If the connection is aborted, the export is incomplete.
@@ -2598,13 +2596,13 @@ components:
         room: {type: string, description: 'The waiting room whose pass is needed; empty for none. With an organiser''s key, it must be unused, its own or open to it (else 403).', pattern: '^([a-z0-9][a-z0-9-]{0,31})?$'}
         types: {type: array, description: 'Ticket types; the first is the default. Missing: ["adult"].', minItems: 1, maxItems: 32, items: {$ref: '#/components/schemas/Name'}}
         prices: {type: array, description: One for each category and type that is sold; each type has one at least. The places of a category without a price are not sold., minItems: 1, maxItems: 2048, items: {$ref: '#/components/schemas/NewPrice'}}
-        hold_ttl_s: {type: integer, description: 'Default: 600.', minimum: 10, maximum: 7200}
-        max_hold_ttl_s: {type: integer, description: 'The longest life of a hold with all extensions. Its payment adds five minutes at most. Default: 1200.', minimum: 10, maximum: 86400}
+        hold_ttl_s: {type: integer, minimum: 10, maximum: 7200, default: 600}
+        max_hold_ttl_s: {type: integer, description: 'The longest life of a hold with all extensions. Its payment adds five minutes at most.', minimum: 10, maximum: 86400, default: 1200}
         limits: {$ref: '#/components/schemas/Limits'}
-        area_share: {type: integer, description: 'An area of more places is sold by several owners, up to 16, each with a share; outside it stays one area. As many as the area has keep it with one owner. Default: 512.', minimum: 1, maximum: 16777215}
+        area_share: {type: integer, description: 'An area of more places is sold by several owners, up to 16, each with a share; outside it stays one area. As many as the area has keep it with one owner.', minimum: 1, maximum: 16777215, default: 512}
         refunds_until: {description: 'Until when buyers may ask for their money by themselves. Missing: never.', $ref: '#/components/schemas/Time'}
         organiser: {type: string, description: 'Whom the revenue is for once the event took place. Missing: the house.', pattern: '^[a-z0-9][a-z0-9-]{0,62}$'}
-        open: {type: boolean, description: 'On sale from `opens_at`, without a further call. Default: false.'}
+        open: {type: boolean, description: 'On sale from `opens_at`, without a further call.', default: false}
       example:
         slug: demo
         name: A night to remember
@@ -2752,7 +2750,7 @@ components:
       description: What each code of a batch is good for.
       additionalProperties: false
       properties:
-        uses: {type: integer, description: 'Tickets for each code that are held, being paid and bought; 0 is no limit. Default: 1.', minimum: 0, maximum: 1000000}
+        uses: {type: integer, description: 'Tickets for each code that are held, being paid and bought; 0 is no limit.', minimum: 0, maximum: 1000000, default: 1}
         per_buyer: {type: integer, description: Tickets for each visitor and account with all codes of the batch; 0 is no limit., minimum: 0, maximum: 1000000}
         valid_from: {$ref: '#/components/schemas/Time'}
         valid_until: {$ref: '#/components/schemas/Time'}
@@ -2941,7 +2939,7 @@ components:
         finished_at: {type: string, format: date-time, description: 'From when on nothing of the event is paid for, or may still be.'}
         open: {type: integer, format: int64, description: 'Orders that are paid, or may still be, or whose money is on its way.'}
         refunds: {type: integer, format: int64, description: Refunds that were decided.}
-        sent: {type: integer, format: int64, description: Refunds that were sent or settled by other means. Those of the box office are not included.}
+        sent: {type: integer, format: int64, description: 'Refunds that were sent or settled by other means, including those in box_office.'}
         failed: {type: integer, format: int64, description: 'Refunds that a payment provider could not send. They are retried, except the rejected ones.'}
         rejected: {type: integer, format: int64, description: 'The failed refunds that were rejected permanently, and must be paid by other means. Missing: none.'}
         amount: {type: integer, format: int64, description: 'What was decided, in minor units of currency.'}
@@ -2949,7 +2947,7 @@ components:
         external: {type: integer, format: int64, description: 'Refunds of external payments that the shop has not reported as sent, including those from before the cancellation. Missing: none.'}
         amount_external: {type: integer, format: int64, description: The amount that the shop must still pay back.}
         open_external: {type: integer, format: int64, description: 'The open orders that wait only for the shop. When it equals open, the nodes have nothing left to send.'}
-        box_office: {type: integer, format: int64, description: 'Refunds of box office payments. They are posted, but staff must pay them out. Missing: none.'}
+        box_office: {type: integer, format: int64, description: 'The sent refunds that are of box office payments. They are posted, but staff must pay them out. Missing: none.'}
         amount_box_office: {type: integer, format: int64, description: The amount of those refunds. Their payment is not tracked.}
         currency: {type: string}
 
@@ -3271,10 +3269,10 @@ components:
             categories: {type: array, maxItems: 64, items: {type: string, minLength: 1, maxLength: 200}}
             types: {type: array, description: 'One for each ticket, or one for all.', maxItems: 64, items: {type: string, minLength: 1, maxLength: 200}}
             sections: {type: array, description: Only in these sections., maxItems: 64, items: {type: string, minLength: 1, maxLength: 100}}
-            together: {type: string, description: 'Default: preferred.', enum: [required, preferred, any]}
-            orphans: {type: string, description: 'Default: avoid.', enum: [avoid, never, allow]}
-            accessible: {type: integer, description: 'How many of them for wheelchair users. Default: 0.', minimum: 0, maximum: 64}
-        on_conflict: {type: string, description: 'Default: fail.', enum: [fail, nearest]}
+            together: {type: string, enum: [required, preferred, any], default: preferred}
+            orphans: {type: string, enum: [avoid, never, allow], default: avoid}
+            accessible: {type: integer, description: How many of them for wheelchair users., minimum: 0, maximum: 64, default: 0}
+        on_conflict: {type: string, enum: [fail, nearest], default: fail}
         allocation: {type: string, description: 'Only from this allocation. Without it an API key buys what everybody may buy.', maxLength: 200}
         ttl_s: {type: integer, description: 'The event''s hold time at most. A longer one is shortened to it, and `warnings` say so.', minimum: 1, maximum: 86400}
         reference: {$ref: '#/components/schemas/Reference'}
@@ -3461,7 +3459,7 @@ components:
       type: object
       additionalProperties: false
       properties:
-        stop_payment: {type: boolean, description: 'Stop a payment that is under way. Default: false.'}
+        stop_payment: {type: boolean, default: false, description: Stop a payment that is under way.}
       example: {stop_payment: true}
 
     OrderNumber: {type: string, description: 'The short number of an order, which its buyer sees: the last 12 letters of its id.', pattern: '^[0-9a-f]{12}$'}
@@ -3512,7 +3510,8 @@ components:
       required: [orders, has_more]
       properties:
         orders: {type: array, maxItems: 100, items: {$ref: '#/components/schemas/ListedOrder'}}
-        has_more: {type: boolean, description: Older orders match too.}
+        has_more: {type: boolean, description: 'Older orders match too, or have not been examined yet.'}
+        next_cursor: {$ref: '#/components/schemas/OrderID', description: The starting_after of the next page. It is present if has_more is true.}
 
     ListedOrder:
       type: object

@@ -18,7 +18,6 @@ import (
 	validator "github.com/pb33f/libopenapi-validator"
 	"github.com/pb33f/libopenapi-validator/config"
 
-	"ticketrush/internal/testkit/contracttest"
 	"ticketrush/pass"
 	"ticketrush/stockd/chart"
 	"ticketrush/stockd/node"
@@ -29,7 +28,7 @@ import (
 // contract returns the shared validator for openapi.yaml. It skips security requirements, because cookie names contain
 // IDs; TestPermissionMatrix covers them.
 var contract = sync.OnceValues(func() (validator.Validator, error) {
-	doc, err := libopenapi.NewDocument(contracttest.MergeOtherContent(Contract))
+	doc, err := libopenapi.NewDocument(Contract)
 	if err != nil {
 		return nil, err
 	}

@@ -32,7 +32,7 @@ func findHazards(node any, path string) (found []string) {
 			found = append(found, path+": a default makes the field required; state it in the description")
 		}
 		if node["application/json"] != nil && len(node) > 1 && successContentPath.MatchString(path) {
-			found = append(found, path+": the result becomes a union with string; list other formats in x-other-content")
+			found = append(found, path+": the result becomes a union with string")
 		}
 		for name, value := range node {
 			found = append(found, findHazards(value, path+"/"+strings.ReplaceAll(name, "/", "~1"))...)
@@ -40,9 +40,3 @@ func findHazards(node any, path string) (found []string) {
 	}
 	return found
 }
-
-var otherContent = regexp.MustCompile(`(?m)^ *x-other-content:\n`)
-
-// MergeOtherContent moves the formats of each x-other-content into the content that precedes it, so that a validator
-// checks them too.
-func MergeOtherContent(document []byte) []byte { return otherContent.ReplaceAll(document, nil) }
