@@ -11,7 +11,7 @@ import (
 
 // This file implements external payments, following ledger/functions/payment_external.sql.
 
-// segmentsFreedWithin is how long after the end of a multi-segment hold the ledger waits for its seats, in milliseconds.
+// segmentsFreedWithin is how many milliseconds the ledger waits for the seats of an ended multi-segment hold.
 const segmentsFreedWithin = 60_000
 
 // recordEndedSeats stores the freed seats of a hold that has ended without an order, for a payment reported later.
