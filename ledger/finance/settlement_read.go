@@ -150,7 +150,12 @@ func (r *settlementReader) line(row *table.Row) (l SettlementLine, ok bool) {
 	if l.Currency, ok = r.currency(row, "currency"); !ok {
 		return l, false
 	}
-	return l, r.amounts(row, &l) && r.sold(row, &l) && r.time(row, &l) && r.setReference(row, &l)
+	ok = r.amounts(row, &l) && r.sold(row, &l) && r.time(row, &l) && r.setReference(row, &l)
+	if ok && r.format.Provider == "" && l.Category == "refund" && l.Gross > 0 {
+		r.warn("positive refund", "line %d: the refund is positive, so it counts as a refund that came back; "+
+			"money sent to a buyer needs a minus sign", l.No)
+	}
+	return l, ok
 }
 
 func (r *settlementReader) currency(row *table.Row, name string) (string, bool) {

@@ -129,6 +129,8 @@ CREATE OR REPLACE FUNCTION ledger.external_check_reversal(p_payment uuid, p_outc
 DECLARE
     y ledger.payments;
     r ledger.refunds;
+    v_open boolean;
+    v_sold boolean;
 BEGIN
     SELECT x.* INTO y FROM ledger.payments x WHERE x.id = p_payment;
     IF p_outcome = 'charged_back' THEN
@@ -142,11 +144,13 @@ BEGIN
         RETURN;
     END IF;
     amount := y.amount;
-    code := CASE WHEN EXISTS (SELECT 1 FROM ledger.disputes d WHERE d.payment = y.id)
-                  OR NOT EXISTS (SELECT 1 FROM ledger.refunds x WHERE x.payment = y.id AND x.state <> 'sent')
-                 AND NOT (y.placed AND EXISTS (SELECT 1 FROM ledger.order_lines l
-                              WHERE l.order_id = y.order_id AND l.refund IS NULL)) THEN 4
-                 WHEN p_amount <> y.amount - y.refunded THEN 8 ELSE 0 END;
+    v_open := EXISTS (SELECT 1 FROM ledger.refunds x WHERE x.payment = y.id AND x.state <> 'sent');
+    v_sold := y.placed AND
+        EXISTS (SELECT 1 FROM ledger.order_lines l WHERE l.order_id = y.order_id AND l.refund IS NULL);
+    code := CASE WHEN EXISTS (SELECT 1 FROM ledger.disputes d WHERE d.payment = y.id) OR NOT (v_open OR v_sold) THEN 4
+                 WHEN p_amount <> y.amount - y.refunded THEN 8
+                 WHEN p_amount IS NULL AND v_open AND v_sold THEN 8 -- the shop probably means the open partial refund
+                 ELSE 0 END;
 END $$;
 
 -- Applies reported outcomes: paid, failed, refunded or charged_back. An accepted one is stored and applied as a payment

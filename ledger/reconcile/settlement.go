@@ -19,7 +19,7 @@ var settlementChecks = []check{
 // verdicts maps each kind of settlement discrepancy, as the SQL view v_settlement_breaks names it, to its explanation.
 var verdicts = map[string]string{
 	"missing_in_settlement": "the ledger has it for longer than seven days, and no settlement file names it",
-	"missing_in_ledger":     "the provider settled it, and the ledger knows no such payment",
+	"missing_in_ledger":     "the provider settled it, and the ledger knows no such payment, or not that it was paid",
 	"amount_mismatch":       "the provider settled another amount than was captured",
 	"refund_mismatch":       "the provider gave back another amount than the ledger has sent; see stockd refund list",
 	"charged_twice":         "the provider charged it more than once",

@@ -139,11 +139,18 @@ func externalPaymentsAreSettled(t *testing.T, c *ownShopTest) {
 	c.reconcile()
 	clearing("7000 0 7000 0 0")
 
+	// The shop has refunded a charge that the API had rejected.
+	c.command(0, c.settlement("adyen", "w1,charge,rejected,50.00,0", "w2,refund,rejected,-50.00,0"))
+	c.reconcile()
+	clearing("7000 0 7000 0 0")
+
 	c.sell("short", "")
 	c.command(0, c.settlement("adyen", "u1,charge,short,49.00,0", "u2,refund,@escaped,-50.00,0",
 		"u3,dispute,"+decomposed+",-50.00,0", "u4,charge,unknown,1.00,0"))
 	c.command(1, []string{"reconcile"}, "adyen short: amount mismatch", "adyen @escaped: refund mismatch",
 		"adyen "+decomposed+": disputed", "adyen unknown: missing in ledger", "4 breaks")
-	c.command(0, []string{"settlement", "withdraw", "4", "--reason=wrong"})
+	c.command(0, []string{"settlement", "withdraw", "5", "--reason=wrong"})
 	clearing("12000 5000 7000 0 0")
+	c.command(0, c.settlement("adyen", "s1,refund,short,5.00,0"), "line 2: the refund is positive")
+	c.command(0, []string{"settlement", "withdraw", "6", "--reason=wrong sign"})
 }

@@ -305,6 +305,7 @@ func shopSendsRefunds(t *testing.T, c *ownShopTest) {
 	refund := decoded[orders.OrderDoc](t, c.wantState(partial, 201, "refunding")).Refunds[0]
 	c.awaitFree(2)
 	c.reconcile()
+	c.unchanged(func() { c.report("1", "refunded", "").want(t, 409, "payment-mismatch").shows(t, "name it in refund") })
 	named := fmt.Sprintf(`,"refund":%q,"amount":%d`, refund.ID, refund.Amount)
 	c.wantState(c.report("1", "refunded", named), 201, "issued")
 	c.unchanged(func() { c.report("1", "refunded", named).want(t, 409, "outcome-conflict") })

@@ -88,7 +88,7 @@ func (s *Server) ReportOutcome(w http.ResponseWriter, r *http.Request) error {
 
 func conflictProblem(conflict *steps.OutcomeConflict, o *ledger.Order, body *OutcomeBody) error {
 	reason, detail := "contradicts", map[string]string{
-		steps.OutcomePaid:   "The payment was reported as failed. Record a later payment with a new reference.",
+		steps.OutcomePaid:   "The payment was reported as failed. If it was charged after all, refund it at your provider.",
 		steps.OutcomeFailed: "The payment was reported as paid. If the money went back, report refunded or charged_back.",
 		steps.OutcomeRefunded: "The payment has nothing to refund: it is unpaid, refunded or charged back, or its order " +
 			"has an open offer of other seats.",

@@ -124,8 +124,9 @@ func externalProblem(err error) *Problem {
 	case errors.Is(err, steps.ErrNoRefund):
 		return InvalidField("/refund", "The payment has no such refund.")
 	case errors.Is(err, steps.ErrWrongAmount):
-		return New(PaymentMismatch, "The amount is not that of the payment or refund. Nothing was changed. For a partial "+
-			"refund, create the refund first, and name it in refund.")
+		return New(PaymentMismatch, "Nothing was changed, because the amount is wrong or ambiguous. To report a "+
+			"partial refund, create it if necessary, and name it in refund. To report the whole payment as refunded "+
+			"while a partial refund is open, send the amount that was not yet reported.")
 	}
 	return nil
 }
