@@ -10,7 +10,7 @@ SELECT ledger.external_begin(@order_id::uuid, @attempt::int, @late::boolean, @pa
 -- An amount of -1 is unspecified.
 -- name: ExternalReport :one
 SELECT ledger.external_report(@providers::text[], @refs::text[], @outcomes::text[], @refunds::uuid[],
-    @amounts::bigint[], @digests::bytea[], @organisers::text[], @now::timestamptz)::json;
+    @amounts::bigint[], @digests::bytea[], @organisers::text[], @pinned::boolean[], @now::timestamptz)::json;
 
 -- Sets the reference and metadata of holds that have no order. An empty string keeps the stored value.
 -- name: HoldsAnnotate :exec

@@ -63,7 +63,7 @@ func (q *Queries) ExternalOpen(ctx context.Context, holds []uuid.UUID, requests 
 
 const ExternalReport = `-- name: ExternalReport :one
 SELECT ledger.external_report($1::text[], $2::text[], $3::text[], $4::uuid[],
-    $5::bigint[], $6::bytea[], $7::text[], $8::timestamptz)::json
+    $5::bigint[], $6::bytea[], $7::text[], $8::boolean[], $9::timestamptz)::json
 `
 
 type ExternalReportParams struct {
@@ -74,6 +74,7 @@ type ExternalReportParams struct {
 	Amounts    []int64
 	Digests    [][]byte
 	Organisers []string
+	Pinned     []bool
 	Now        time.Time
 }
 
@@ -87,6 +88,7 @@ func (q *Queries) ExternalReport(ctx context.Context, arg ExternalReportParams) 
 		pq.Array(arg.Amounts),
 		pq.Array(arg.Digests),
 		pq.Array(arg.Organisers),
+		pq.Array(arg.Pinned),
 		arg.Now,
 	)
 	var column_1 json.RawMessage

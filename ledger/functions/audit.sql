@@ -6,7 +6,9 @@ DECLARE
     v_id uuid;
     v_event int;
 BEGIN
-    IF p_subject !~ '^[a-z]+_[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$' THEN RETURN 0; END IF;
+    -- Checks for an underscore and a UUID at the end. A regular expression would cost more than the lookup.
+    IF p_subject NOT LIKE '%!_________-____-____-____-____________' ESCAPE '!'
+        OR translate(right(p_subject, 36), '0123456789abcdef', '') <> '----' THEN RETURN 0; END IF;
     v_id := right(p_subject, 36);
     CASE left(p_subject, -37)
         WHEN 'evt' THEN SELECT e.id INTO v_event FROM ledger.events e WHERE e.uid = v_id;

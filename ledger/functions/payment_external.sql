@@ -155,13 +155,14 @@ END $$;
 
 -- Applies reported outcomes: paid, failed, refunded or charged_back. An accepted one is stored and applied as a payment
 -- event, whose digest identifies the request; any other changes nothing. A request with an organiser sees only that
--- organiser's payments.
+-- organiser's payments. e_pinned skips the check for code 5, because the request itself has pinned the seats.
 --
 -- Returns the orders that are now paid, and for each request its order, its code, and the result of its event. The
 -- codes are 0 accepted, 1 no such payment, 2 a replay, 3 reported before, 4 it contradicts the payment's state, 5 pin
 -- the seats first, 6 retry, 7 no such refund, 8 wrong amount.
 CREATE OR REPLACE FUNCTION ledger.external_report(e_provider text[], e_ref text[], e_outcome text[], e_refund uuid[],
-    e_amount bigint[], e_digest bytea[], e_organiser text[], p_now timestamptz) RETURNS json LANGUAGE plpgsql AS $$
+    e_amount bigint[], e_digest bytea[], e_organiser text[], e_pinned boolean[], p_now timestamptz) RETURNS json
+    LANGUAGE plpgsql AS $$
 #variable_conflict use_column
 DECLARE
     v_orders uuid[];
@@ -194,6 +195,7 @@ BEGIN
                                 y.id, NULL) OFFSET 0) THEN 4
                         WHEN r.amount <> y.amount THEN 8
                         WHEN r.outcome = 'paid' AND o.state = ledger.order_state('paying') AND o.attempt = y.attempt
+                            AND NOT e_pinned[r.i]
                             AND EXISTS (SELECT 1 FROM ledger.order_lines l WHERE l.order_id = v_orders[r.i]
                                 AND (SELECT (s.state, s.order_id, s.attempt) FROM ledger.seats s
                                       WHERE s.event = o.event AND s.seat = l.seat)

@@ -113,7 +113,7 @@ func (s *Service) commitReports(ctx context.Context, reports []*Report) ([]repor
 		}
 		p.Providers, p.Refs = append(p.Providers, r.Provider), append(p.Refs, r.Ref)
 		p.Outcomes, p.Refunds = append(p.Outcomes, r.Outcome), append(p.Refunds, r.Refund)
-		p.Amounts = append(p.Amounts, amount)
+		p.Amounts, p.Pinned = append(p.Amounts, amount), append(p.Pinned, r.Pinned)
 		p.Digests, p.Organisers = append(p.Digests, digest[:]), append(p.Organisers, r.Organiser)
 	}
 	text, err := s.ledger.ExternalReport(ctx, p)

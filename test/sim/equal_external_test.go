@@ -187,7 +187,7 @@ func (p *pair) externalReport(pay *Payment) {
 	}
 	text, err := p.db.ExternalReport(p.ctx, db.ExternalReportParams{Providers: []string{r.Provider}, Refs: []string{r.Ref},
 		Outcomes: []string{r.Outcome}, Refunds: []uuid.UUID{refund}, Amounts: []int64{amount}, Digests: [][]byte{digest[:]},
-		Organisers: []string{""}, Now: time.UnixMilli(now)})
+		Organisers: []string{""}, Pinned: []bool{r.Pinned}, Now: time.UnixMilli(now)})
 	p.must(err)
 	var fromPostgres struct{ Results []steps.Reported }
 	p.must(json.Unmarshal(text, &fromPostgres))

@@ -170,6 +170,7 @@ func (l *Ledger) reportCode(r *steps.Report, p *Payment, o *Order) steps.ReportC
 		opposite = steps.OutcomeFailed
 	}
 	_, contradicts := l.outcomes[outcomeID(opposite, p.ID, noID)]
+	ambiguous := false
 	switch {
 	case refund != nil && refund.Sent:
 		return steps.ReportRepeated
@@ -177,15 +178,16 @@ func (l *Ledger) reportCode(r *steps.Report, p *Payment, o *Order) steps.ReportC
 		amount, contradicts = refund.Amount, false
 	case r.Outcome == steps.OutcomeRefunded:
 		amount -= p.Refunded
-		contradicts = len(l.unsentRefunds(p.ID)) == 0 && (!p.Placed || o.activeLines() == 0)
+		open, sold := len(l.unsentRefunds(p.ID)) > 0, p.Placed && o.activeLines() > 0
+		contradicts, ambiguous = !open && !sold, open && sold && r.Amount == nil
 	}
 	switch {
 	case contradicts:
 		return steps.ReportContradicts
-	case r.Amount != nil && *r.Amount != amount:
+	case ambiguous, r.Amount != nil && *r.Amount != amount:
 		return steps.ReportWrongAmount
 	case r.Outcome == steps.OutcomePaid && o.State == steps.Paying && o.Attempt == p.Attempt &&
-		l.pinned(o, p.Attempt) < len(o.Lines):
+		!r.Pinned && l.pinned(o, p.Attempt) < len(o.Lines):
 		return steps.ReportNotPinned
 	}
 	return steps.ReportAccepted

@@ -60,6 +60,7 @@ type Report struct {
 	Refund        uuid.UUID // for OutcomeRefunded: the refund that was sent, or zero for the whole payment
 	Amount        *int64    // of a chargeback; for other outcomes it is only checked
 	Organiser     string    // if set, only payments for this organiser's events are found
+	Pinned        bool      // the caller has just pinned the order's seats
 }
 
 // OpenCode is the result of ExternalLedger.ExternalOpen.
@@ -218,8 +219,11 @@ func (r *ExternalRequest) payment(o *Order, attempt int32) Payment {
 // complete pins the seats for the request's stored payment and, if it is paid, reports that. It updates o.
 func (x External) complete(ctx context.Context, o *Order, req *ExternalRequest) (err error) {
 	p := &o.Payments[slices.IndexFunc(o.Payments, func(p Payment) bool { return p.ID == req.ID })]
+	report := Report{Provider: req.Provider, Ref: req.Ref, Outcome: OutcomePaid, Request: req.ID}
 	if o.State == Paying && o.Attempt == p.Attempt && p.State == PaymentCreated {
 		switch err := x.Pin(ctx, o); {
+		case err == nil:
+			report.Pinned = true
 		case isRefused(err) && !req.Paid: // a concurrent report may have sold the seats
 			now, readErr := x.Get(ctx, o.ID)
 			if readErr != nil {
@@ -229,14 +233,14 @@ func (x External) complete(ctx context.Context, o *Order, req *ExternalRequest) 
 				return err
 			}
 			*o = now
-		case err != nil && !isRefused(err):
+		case !isRefused(err):
 			return err
 		}
 	}
 	if !req.Paid {
 		return nil
 	}
-	r, err := x.Report(ctx, &Report{Provider: req.Provider, Ref: req.Ref, Outcome: OutcomePaid, Request: req.ID})
+	r, err := x.Report(ctx, &report)
 	switch {
 	case err != nil && r.Code != ReportRepeated:
 		return err
