@@ -157,6 +157,11 @@ func (o outFile) write(con console, text []byte) error {
 	if err != nil {
 		return failure.ByAbsence(fmt.Errorf("write the keys: %w", err))
 	}
+	if info, err := f.Stat(); err == nil && info.Mode().IsRegular() && info.Mode().Perm()&0o077 != 0 {
+		if err := f.Chmod(0o600); err != nil { // OpenFile keeps the mode of an existing file
+			fmt.Fprintf(con.err, "warning: other users may be able to read %s: %v; change its mode to 0600\n", o.Out, err)
+		}
+	}
 	_, err = f.Write(text)
 	if err := errors.Join(err, f.Close()); err != nil {
 		return failure.ByAbsence(fmt.Errorf("write the keys: %w", err))
