@@ -82,7 +82,7 @@ func TestErrorsNameCauseAndRemedy(t *testing.T) {
 			2, []string{"session_ttl"}},
 		"many invalid settings": {[]string{"serve", "--config", write(t, "wrong.toml",
 			"api_addr = \"here\"\ninternal_addr = \"0.0.0.0:7301\"\ngossip_addr = \"0.0.0.0:7201\"\nlanes = 99\nlog_level = "+
-				"\"loud\"\ntrusted_proxies = [\"me\"]\n")}, 2,
+				"\"loud\"\ntrusted_proxies = [\"me\"]\ninternal_advertise = \"0.0.0.0:7301\"\n")}, 2,
 			[]string{"STOCKD_API_ADDR", "internal_key_file", "gossip_key_file", "lanes", "log_level", "trusted_proxies",
 				"postgres (STOCKD_POSTGRES)", "secrets_file", "stockd keys new", "internal_advertise"}},
 		"public profiles": {[]string{"serve", "--config", nodeConfig(t, "pprof_addr = \"0.0.0.0:6060\"\n")}, 2,

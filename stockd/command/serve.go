@@ -34,17 +34,9 @@ func (*serveCommand) Help() string {
 // Run validates the configuration and runs a node until ctx is cancelled. With --check it only validates.
 func (s *serveCommand) Run(ctx context.Context, con console) error {
 	environ := os.Environ()
-	c, err := config.Read(s.Config, environ)
+	c, err := config.Load(ctx, s.Config, environ)
 	if err != nil {
 		return failure.ByMisuse(err)
-	}
-	host, err := os.Hostname()
-	if err != nil {
-		host = ""
-	}
-	c = c.WithDefaults(host)
-	if err := c.Validate(environ); err != nil {
-		return failure.ByMisuse(fmt.Errorf("invalid configuration:\n%w", err))
 	}
 	keys, err := c.Secrets(environ)
 	if err != nil {

@@ -26,16 +26,20 @@ type Config struct {
 	// Node is the node's name. It must be unique in the cluster. Keep it stable across restarts, so that a restarted node
 	// reclaims its partitions immediately. Default: the host name.
 	Node string `toml:"node"`
+	// NodeIP is the node's own IP address, or a network such as 10.0.0.0/24 that contains it. It replaces `{ip}` in the
+	// listen and advertised addresses, as in `"{ip}:7101"`, and is advertised for wildcard addresses, such as `":7101"`.
+	// Default: the machine's address that join lists or resolves to, else the one in the same subnet, else its only one.
+	NodeIP string `toml:"node_ip"`
 	// APIAddr is the listen address (host:port) of the public API. Put an edge in front of it. Default: 127.0.0.1:7101.
 	APIAddr string `toml:"api_addr"`
-	// APIAdvertise is the address at which other nodes and the edges reach the API. Set it if api_addr is a wildcard
-	// address or behind NAT. Default: api_addr.
+	// APIAdvertise is the address at which other nodes and the edges reach the API. Set it behind NAT. Default:
+	// api_addr, with node_ip in place of a wildcard.
 	APIAdvertise string `toml:"api_advertise"`
 	// InternalAddr is the listen address for calls from other nodes and the edges. A non-loopback address requires
 	// internal_key_file. Default: 127.0.0.1:7301.
 	InternalAddr string `toml:"internal_addr"`
-	// InternalAdvertise is the address at which other nodes and the edges reach the internal listener. Set it if
-	// internal_addr is a wildcard address or behind NAT. Default: internal_addr.
+	// InternalAdvertise is the address at which other nodes and the edges reach the internal listener. Set it behind
+	// NAT. Default: internal_addr, with node_ip in place of a wildcard.
 	InternalAdvertise string `toml:"internal_advertise"`
 	// PprofAddr is the listen address for Go's runtime profiles, under /debug/pprof/. It has no authentication, so it must
 	// be a loopback address. Default: none.
@@ -46,7 +50,8 @@ type Config struct {
 	// GossipAdvertise is the address at which other nodes reach the gossip listener. Set it behind NAT or a container's
 	// port mapping. Default: gossip_addr.
 	GossipAdvertise string `toml:"gossip_advertise"`
-	// Join lists the gossip addresses of other nodes. One reachable node is enough to join the cluster. Default: none.
+	// Join lists the gossip addresses of the nodes, and may include this one. A host name stands for all its addresses.
+	// One reachable node is enough to join the cluster. Default: none.
 	Join []string `toml:"join"`
 	// Cluster is the cluster's label in gossip messages and at payment providers. Change it if two clusters share a
 	// network or a provider account. Default: ticketrush.
@@ -250,8 +255,11 @@ func (d *Duration) UnmarshalText(text []byte) error {
 		return nil
 	}
 	v, err := time.ParseDuration(string(text))
+	if err != nil {
+		return fmt.Errorf("%q is not a duration with a unit, such as 500ms, 3s, 15m or 30d", text)
+	}
 	*d = Duration(v)
-	return err
+	return nil
 }
 
 // KeepFor is a retention period for personal data, from one hour to ten years. An explicit 0 is rejected, because it

@@ -56,8 +56,8 @@ func TestReadReportsAllInvalidVariables(t *testing.T) {
 func TestFileErrorsHaveLineNumbers(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]string{
-		"node = \"a\"\nlanes = \"many\"\n":         "line 2 (last key \"lanes\")",
-		"node = \"a\"\nstripe = \"perhaps\"\n":     "line 2 (last key \"stripe\")",
+		"node = \"a\"\nlanes = \"many\"\n":         "stockd.toml:2: lanes: want a whole number",
+		"node = \"a\"\nstripe = \"perhaps\"\n":     "stockd.toml:2: stripe: want true or false",
 		"node = \"a\"\nstripe_key = \"sk_x\"\n":    "stockd.toml:2: unknown setting \"stripe_key\"; did you mean",
 		"node = \"a\"\nsandbox = true\nnode = 1\n": "stockd.toml:3: ",
 	} {

@@ -1,17 +1,15 @@
 package config
 
 import (
-	"bytes"
 	"encoding"
 	"errors"
 	"fmt"
+	"maps"
 	"reflect"
 	"regexp"
 	"slices"
 	"strconv"
 	"strings"
-
-	"github.com/BurntSushi/toml"
 
 	"ticketrush/stockd/textfile"
 )
@@ -25,6 +23,11 @@ var otherEnv = []string{
 	"STOCKD_ROOM_KEYS", "STOCKD_SECRETS", "STOCKD_INTERNAL_KEY", "STOCKD_GOSSIP_KEY", "STOCKD_ACCOUNT_KEYS",
 	"STOCKD_CONFIG", "STOCKD_API_KEY", "STOCKD_URL", "STOCKD_NODES", mailPassword, webhookSecrets,
 }
+
+// serviceVariable matches the NAME=value pairs that Kubernetes adds to a container's environment for each Service
+// whose name is stockd or starts with stockd-. It includes the value, so that STOCKD_PORT=7101 is still an error.
+var serviceVariable = regexp.MustCompile(`^STOCKD(_\w+)?_(` +
+	`SERVICE_HOST=.*|SERVICE_PORT(_\w+)?=\d+|PORT=(tcp|udp|sctp)://.*|PORT_\d+_(TCP|UDP|SCTP)(_PROTO|_PORT|_ADDR)?=.*)$`)
 
 // Read loads the TOML file at path, unless path is empty, and then applies overrides from environ. It returns all
 // errors, joined.
@@ -42,59 +45,6 @@ func Read(path string, environ []string) (Config, error) {
 	}
 	errs = append(errs, c.fromEnv(environ))
 	return c, errors.Join(errs...)
-}
-
-// decode parses TOML into c. It rejects unknown settings, reporting their line and any similar name.
-func (c *Config) decode(path string, text []byte) error {
-	unknown, err := decodeInto(c, path, text)
-	if err != nil {
-		return err
-	}
-	for _, p := range c.all() {
-		left, err := decodeInto(p, path, text)
-		if err != nil {
-			return err
-		}
-		unknown = slices.DeleteFunc(unknown, func(key toml.Key) bool {
-			return !slices.ContainsFunc(left, func(other toml.Key) bool { return slices.Equal(key, other) })
-		})
-	}
-	var errs []error
-	for _, key := range unknown {
-		name := key.String()
-		hint := "see docs/reference/settings.md"
-		if near := closestName(name, Names()); near != "" {
-			hint = fmt.Sprintf("did you mean %s?", near)
-		}
-		errs = append(errs, fmt.Errorf("%s:%d: unknown setting %q; %s", path, lineOf(text, key[len(key)-1]), name, hint))
-	}
-	return errors.Join(errs...)
-}
-
-// decodeInto parses TOML into the struct settings and returns the keys that match none of its fields.
-func decodeInto(settings any, path string, text []byte) (unknown []toml.Key, err error) {
-	meta, err := toml.Decode(string(text), settings)
-	var parse toml.ParseError
-	switch {
-	case errors.As(err, &parse) && parse.LastKey != "":
-		return nil, fmt.Errorf("%s:%d: %s: %w", path, parse.Position.Line, parse.LastKey, err)
-	case errors.As(err, &parse):
-		return nil, fmt.Errorf("%s:%d: %s", path, parse.Position.Line, parse.Message)
-	case err != nil:
-		return nil, fmt.Errorf("%s: %w", path, err)
-	}
-	return meta.Undecoded(), nil
-}
-
-// lineOf returns the number of the line that sets key, or 1 if none is found. The TOML decoder does not expose it.
-func lineOf(text []byte, key string) int {
-	sets := regexp.MustCompile(`^\s*(\[+\s*)?["']?` + regexp.QuoteMeta(key) + `["']?\s*[=.\]]`)
-	for i, line := range bytes.Split(text, []byte("\n")) {
-		if sets.Match(line) {
-			return i + 1
-		}
-	}
-	return 1
 }
 
 // forEachSetting calls f with the TOML name and the field of each setting in c.
@@ -131,12 +81,16 @@ func (c *Config) fromEnv(environ []string) error {
 	var errs []error
 	for _, line := range environ {
 		name, value, _ := strings.Cut(line, "=")
-		if !strings.HasPrefix(name, envPrefix) || slices.Contains(other, name) {
+		if !strings.HasPrefix(name, envPrefix) || slices.Contains(other, name) || serviceVariable.MatchString(line) {
 			continue
 		}
 		field, ok := fields[name]
 		if !ok {
-			errs = append(errs, fmt.Errorf("environment: %s is not a stockd setting; unset it or correct its name", name))
+			hint := "unset it or correct its name"
+			if near := closestName(name, append(slices.Sorted(maps.Keys(fields)), other...)); near != "" {
+				hint += "; did you mean " + near + "?"
+			}
+			errs = append(errs, fmt.Errorf("environment: %s is not a stockd setting; %s", name, hint))
 			continue
 		}
 		if err := setField(field, value); err != nil {

@@ -29,7 +29,8 @@ secrets_file = "/etc/ticketrush/secrets.keys"
 
 **Precedence.** An environment variable overrides the file, and the file overrides the default. An empty string or 0
 selects the default, except that a retention period of 0 is an error. Unknown settings and unknown 'STOCKD_' variables
-are errors. Changes take effect when the node restarts.
+are errors, except for those that Kubernetes sets for a Service. Variables in values are not expanded. Changes
+take effect when the node restarts.
 
 **Secrets.** Keys and passwords are not settings. Each is read from the file that a '_file' setting names or, if that
 setting is empty, from the environment variable given in its description. See [Keys](../operate/keys.md).

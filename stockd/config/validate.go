@@ -4,10 +4,8 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"net"
 	"net/netip"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -30,40 +28,15 @@ func (c Config) Validate(environ []string) error {
 	if c.Node == "" || len(c.Node) > 64 || strings.ContainsAny(c.Node, " /\\\"'\n") {
 		reject("node", "%q is not a valid name: use 1 to 64 characters without spaces, quotes or slashes", c.Node)
 	}
-	for setting, addr := range map[string]string{
-		"api_addr": c.APIAddr, "api_advertise": c.APIAdvertise, "internal_addr": c.InternalAddr,
-		"internal_advertise": c.InternalAdvertise, "gossip_addr": c.GossipAddr,
-	} {
-		if err := checkAddr(addr); err != nil {
-			reject(setting, "%v", err)
-		}
-	}
-	if c.PprofAddr != "" && (checkAddr(c.PprofAddr) != nil || !isLoopback(c.PprofAddr)) {
-		reject("pprof_addr", "%q is not a loopback address with a port, such as 127.0.0.1:6060; profiles have no "+
-			"authentication, so reach them from another machine through an SSH tunnel", c.PprofAddr)
-	}
-	if c.GossipAdvertise != "" {
-		if err := checkAddr(c.GossipAdvertise); err != nil {
-			reject("gossip_advertise", "%v", err)
-		}
-	}
-	for _, addr := range c.Join {
-		if err := checkAddr(addr); err != nil {
-			reject("join", "%v", err)
-		}
-	}
-	for setting, addr := range map[string]string{
-		"api_advertise": c.APIAdvertise, "internal_advertise": c.InternalAdvertise, "gossip_advertise": c.GossipAdvertise,
-	} {
-		if host, _, err := net.SplitHostPort(addr); err == nil && (host == "" || host == "0.0.0.0" || host == "::") {
-			reject(setting, "%q is a wildcard address; set the address at which other nodes and the edges reach this node", addr)
-		}
-	}
+	c.checkAddresses(reject)
 	c.checkSecrets(environ, reject)
 	c.checkLimits(reject)
 	c.checkMail(environ, reject)
 	c.checkExternalProviders(reject)
 	c.checkWebhooks(environ, reject)
+	if c.Sandbox.URL == "http://"+c.APIAddr || c.Sandbox.URL == "https://"+c.APIAdvertise {
+		c.Sandbox.URL = "http://localhost" // an error in this default belongs to the address, which is checked above
+	}
 	for _, p := range c.all() {
 		p.Check(c.secretsOf(environ, nil), reject)
 	}
@@ -140,7 +113,7 @@ func (c Config) Warnings() (list []string) {
 		list = append(list, "other machines reach this node without TLS, which exposes keys, names and orders to the "+
 			"network. Set tls_cert_file (docs/operate/keys.md)")
 	}
-	return list
+	return append(list, c.variableWarnings()...)
 }
 
 // checkLimits checks that numbers and durations are within their allowed ranges.
@@ -176,26 +149,6 @@ func (c Config) checkLimits(reject func(setting, format string, args ...any)) {
 	span("hot_stay", c.HotStay, time.Second, 24*time.Hour)
 	span("drain_timeout", c.DrainTimeout, time.Second, 5*time.Minute)
 	span("postgres_wait", c.PostgresWait, time.Millisecond, 30*day)
-}
-
-func checkAddr(addr string) error {
-	_, port, err := net.SplitHostPort(addr)
-	if err != nil {
-		return fmt.Errorf("%q is not host:port", addr)
-	}
-	if n, err := strconv.Atoi(port); err != nil || n < 1 || n > 65535 {
-		return fmt.Errorf("%q: a port is a number from 1 to 65535", addr)
-	}
-	return nil
-}
-
-func isLoopback(addr string) bool {
-	host, _, err := net.SplitHostPort(addr)
-	if err != nil {
-		return false
-	}
-	ip, err := netip.ParseAddr(host)
-	return host == "localhost" || err == nil && ip.IsLoopback()
 }
 
 func inEnv(environ []string, name string) bool {
