@@ -45,6 +45,12 @@ example: postgres build ## Run the example of a shop with its own checkout, behi
 test: postgres nginx ## Run all tests against a private Postgres; PKG=./stockd/stock selects packages.
 	PKG="$(PKG)" scripts/test.sh $(TEST_FLAGS)
 
+.PHONY: test-install
+test-install: postgres bin/caddy ## Run the installation guide's commands, with a network namespace per machine. Needs root.
+	stockd=$$PWD/bin/test/stockd && $(GO) build -buildvcs=false -o "$$stockd" ./stockd && \
+		STOCKD="$$stockd" CADDY="$$PWD/bin/caddy" $(GO) test -tags deploy -count=1 \
+		$(if $(filter 0,$(shell id -u)),,-exec "sudo -E") $(TEST_FLAGS) ./test/install
+
 test-short: ## Run the fast tests, which need no Postgres, nginx or built programs; PKG selects packages.
 	PKG="$(PKG)" scripts/test.sh -short $(TEST_FLAGS)
 

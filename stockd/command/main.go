@@ -24,6 +24,7 @@ import (
 
 // commands is the root of the kong grammar. The order of its fields is the order of the help.
 type commands struct {
+	Init    initCommand    `cmd:"" group:"run" help:"Write the keys, configuration and SQL for a new deployment."`
 	Serve   serveCommand   `cmd:"" group:"run" help:"Run a node."`
 	Migrate migrateCommand `cmd:"" group:"run" help:"Apply pending migrations to the ledger's schema."`
 	Site    siteCommand    `cmd:"" group:"run" help:"Serve the shop's web pages."`
