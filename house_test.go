@@ -185,6 +185,8 @@ var allowed = map[string][]string{
 	"internal/venuetime": {},
 	"test/bench/cmd":     {"test/bench"},
 	"scripts/summary":    {},
+	"scripts/notices":    {"stockd/ticket/paper/pdf"},
+	"test/packaging":     {},
 	"test/browser":       {},
 	"test/sim": {"stockd/owner", "stockd/stock", "stockd/order/steps", "internal/witness",
 		"internal/placement"},

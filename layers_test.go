@@ -42,6 +42,7 @@ var layers = map[string]layer{
 	"stockd/serve":    wiring,
 	"test":            wiring,
 	"examples":        wiring,
+	"scripts/notices": wiring,
 }
 
 func layerOf(dir string) layer {
