@@ -26,6 +26,13 @@ bin/caddy: FORCE
 package: build ## Build a Debian package and an archive of both programs in dist/.
 	scripts/package.sh
 
+.PHONY: test-package
+test-package: bin/caddy ## Install, upgrade and remove the package in a separate Debian root; needs root.
+	scripts/package.sh --test
+	root=$$(scripts/need-debian-root.sh) && released=$$(scripts/released.sh deb) && \
+		DEBIAN_ROOT="$$root" RELEASED_DEB="$$released" $(GO) test -tags deploy -count=1 -parallel 3 \
+		$(if $(filter 0,$(shell id -u)),,-exec "sudo -E") $(TEST_FLAGS) ./test/packaging
+
 postgres: ## Install a Postgres server if there is none.
 	@scripts/need-postgres.sh
 

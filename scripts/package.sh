@@ -1,33 +1,50 @@
 #!/usr/bin/env bash
-# Makes dist/ticketrush-VERSION-linux-ARCH.tar.gz and the Debian package from bin/caddy and a stockd without C libraries.
-# The same commit in the same folder gives the same bytes.
+# Builds the Debian package and ticketrush-VERSION-linux-ARCH.tar.gz in dist/, from bin/caddy and a static stockd.
+# The same commit in the same directory gives the same bytes.
+# With --test, it builds them without compression in bin/package/, for the tests.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 export GOWORK=off CGO_ENABLED=0
 
+case ${1:-} in
+"") dist=dist compression=gzip level=-6 ;;
+--test) dist=bin/package compression=none level=-1 ;;
+*)
+	echo "usage: $0 [--test]" >&2
+	exit 2
+	;;
+esac
+
 version=$(scripts/version.sh)
 ARCH=$(go env GOARCH)
-# With ~, Debian sorts a pre-release before its release.
-DEB_VERSION=$(tr -d 'v()' <<<"$version" | sed 's/-/~/; s/-/./g; s/^devel/0.0.0~devel/')
+DEB_VERSION=$(scripts/version.sh --debian)
 SOURCE_DATE_EPOCH=$(git log -1 --format=%ct 2>/dev/null || date +%s)
 export ARCH DEB_VERSION SOURCE_DATE_EPOCH
 
-name=ticketrush-$(tr -d '()' <<<"${version#v}")-linux-$ARCH
-folder=dist/$name
-rm -rf dist
-mkdir -p "$folder/systemd"
-go build -trimpath -ldflags "-s -w -X 'ticketrush/stockd/serve.built=$version'" -o "$folder/stockd" ./stockd
-cp -r bin/caddy docs deploy/etc deploy/README.md deploy/Containerfile "$folder"
-mkdir "$folder/charts" "$folder/data" # data is the empty volume of the container
-cp charts/arena.json "$folder/charts"
-cp deploy/caddy.sysctl.conf "$folder/systemd"
-for unit in stockd caddy; do
-	sed 's,/usr/local/bin/,/usr/bin/,' "deploy/$unit.service" >"$folder/systemd/$unit.service"
+name=ticketrush-${version#v}-linux-$ARCH
+dir=$dist/$name
+rm -rf "$dist"
+mkdir -p "$dir"/{systemd,charts,monitoring,data} # data is the empty volume of the container
+go build -trimpath -ldflags "-s -w -X 'ticketrush/stockd/serve.built=$version'" -o "$dir/stockd" ./stockd
+cp bin/caddy "$dir/ticketrush-caddy"
+ln "$dir/ticketrush-caddy" "$dir/caddy"
+go run -trimpath ./scripts/notices "$dir/stockd" "$dir/ticketrush-caddy" >"$dir/THIRD-PARTY-NOTICES"
+cp -r docs deploy/etc deploy/README.md deploy/Containerfile "$dir"
+[ ! -d deploy/monitoring ] || cp -r deploy/monitoring "$dir"
+cp charts/arena.json "$dir/charts"
+cp deploy/caddy.sysctl.conf "$dir/systemd"
+for unit in stockd ticketrush-caddy caddy; do
+	sed 's,/usr/local/bin/,/usr/bin/,' "deploy/$unit.service" >"$dir/systemd/$unit.service"
 done
-chmod -R u=rwX,go=rX "$folder"
-find "$folder" -exec touch --no-dereference --date="@$SOURCE_DATE_EPOCH" {} +
+chmod -R u=rwX,go=rX "$dir"
+find "$dir" -exec touch --no-dereference --date="@$SOURCE_DATE_EPOCH" {} +
 
-tar --sort=name --owner=0 --group=0 --numeric-owner --format=gnu -C dist -c "$name" | gzip -n >"$folder.tar.gz"
-tool=$(go tool -modfile=scripts/tools/nfpm/go.mod -n nfpm)
-(cd "$folder" && "$tool" package --config ../../deploy/package/nfpm.yaml --packager deb --target ..)
-ls -sh dist/*.deb dist/*.tar.gz
+tar --sort=name --owner=0 --group=0 --numeric-owner --format=gnu -C "$dist" -c "$name" | gzip -n $level >"$dir.tar.gz"
+
+# The configuration's paths are relative to the archive's directory, where deploy/ is linked for this step.
+nfpm=$(go tool -modfile=scripts/tools/nfpm/go.mod -n nfpm)
+ln -s "$PWD/deploy" "$dir/deploy"
+sed "s/compression: gzip/compression: $compression/" deploy/package/nfpm.yaml |
+	(cd "$dir" && "$nfpm" package --config - --packager deb --target ..)
+rm "$dir/deploy"
+ls -sh "$dist"/*.deb "$dist"/*.tar.gz

@@ -3,6 +3,7 @@
 #
 #	scripts/released.sh stockd   the stockd program
 #	scripts/released.sh caddy    Caddy with the waiting room
+#	scripts/released.sh deb      the Debian package with these two programs, uncompressed
 #	scripts/released.sh source   the source tree, as a zip archive
 #	scripts/released.sh api      the exported Go API, in apidiff's format
 #	scripts/released.sh api-node the same for package stockd/node alone
@@ -27,6 +28,23 @@ caddy)
 		go build -buildvcs=false -o "$1" main.go
 	}
 	;;
+deb)
+	file=$cache/ticketrush.deb
+	# Lays out the files as the release's scripts/package.sh does, without compiling the programs again.
+	build() {
+		mkdir -p dist/files/{systemd,charts}
+		cp -r docs deploy/etc deploy/README.md dist/files
+		cp "$("$root/scripts/released.sh" stockd)" "$("$root/scripts/released.sh" caddy)" dist/files
+		cp charts/arena.json dist/files/charts
+		cp deploy/*.service deploy/caddy.sysctl.conf dist/files/systemd
+		sed -i 's,/usr/local/bin/,/usr/bin/,' dist/files/systemd/*.service
+		echo 'deb: {compression: none}' >>deploy/package/nfpm.yaml
+		nfpm=$(go tool -modfile=scripts/tools/nfpm/go.mod -n nfpm)
+		cd dist/files
+		ARCH=$(go env GOARCH) DEB_VERSION=0.0.0~20261226010446.${commit:0:12} \
+			"$nfpm" package --config ../../deploy/package/nfpm.yaml --packager deb --target "$1"
+	}
+	;;
 source)
 	file=$cache/source.zip
 	build() { git -C "$root" archive --format=zip -o "$1" "$commit"; }
@@ -39,7 +57,7 @@ api | api-node)
 	build() { "$(go -C "$root" tool -n -modfile=scripts/tools/apidiff/go.mod apidiff)" -w "$1" "${scope[@]}"; }
 	;;
 *)
-	echo "usage: $0 stockd|caddy|source|api|api-node" >&2
+	echo "usage: $0 stockd|caddy|deb|source|api|api-node" >&2
 	exit 2
 	;;
 esac

@@ -1,18 +1,31 @@
 #!/bin/sh
-# Makes the users of the units. It starts and restarts nothing: an upgrade in the middle of a sale waits for you.
+# Creates the units' users, the first configuration and the links named caddy. It starts and restarts nothing, so that
+# the operator chooses when an upgrade takes effect.
 set -e
-[ "$1" = configure ] || exit 0
+compat=/usr/lib/ticketrush/caddy-compat
 
-for user in ticketrush caddy; do
-	getent passwd "$user" >/dev/null || useradd --system --user-group --home-dir "/var/lib/$user" --no-create-home \
-		--shell /usr/sbin/nologin "$user"
-done
+case $1 in
+configure)
+	$compat upgrade
+	for user in ticketrush ticketrush-caddy; do
+		getent passwd $user >/dev/null ||
+			useradd --system --user-group --home-dir /var/lib/$user --no-create-home --shell /usr/sbin/nologin $user
+	done
+	for file in Caddyfile stockd.toml; do
+		[ -n "$2" ] || [ -e /etc/ticketrush/$file ] || install -m 644 /usr/share/ticketrush/etc/$file /etc/ticketrush
+	done
+	;;
+triggered | abort-remove) ;;
+*) exit 0 ;;
+esac
+$compat link
 
 [ -d /run/systemd/system ] || exit 0
 systemctl daemon-reload
-sysctl --quiet --load=/usr/lib/sysctl.d/50-ticketrush.conf || true # Linux before 5.14 does not have it
-for unit in stockd caddy; do
-	if [ -n "$2" ] && systemctl --quiet is-active "$unit"; then
-		echo "$unit still runs the version before: systemctl restart $unit"
+[ "$1" = configure ] || exit 0
+sysctl --quiet --load=/usr/lib/sysctl.d/50-ticketrush.conf || true # Linux before 5.14 does not have the setting
+for unit in stockd ticketrush-caddy; do
+	if [ -n "$2" ] && systemctl --quiet is-active $unit; then
+		echo "$unit still runs the previous version: systemctl restart $unit"
 	fi
 done

@@ -1,4 +1,11 @@
 #!/bin/sh
-# Keys, passwords and certificates that you put into /etc/ticketrush and /var/lib/caddy stay, and so do the users who own them.
+# Even a purge keeps the keys in /etc/ticketrush, the data in /var/lib and the users that own them.
 set -e
+case $1 in
+purge)
+	rm -rf /var/lib/ticketrush-upgrade /etc/ticketrush/Caddyfile /etc/ticketrush/stockd.toml
+	[ ! -d /etc/ticketrush ] || rmdir --ignore-fail-on-non-empty /etc/ticketrush
+	;;
+abort-install | abort-upgrade) dpkg --compare-versions "${2:-}" ge-nl 0.1.0~ || rm -rf /var/lib/ticketrush-upgrade ;;
+esac
 [ ! -d /run/systemd/system ] || systemctl daemon-reload

@@ -1,7 +1,9 @@
 #!/bin/sh
-# Ends the services when the package goes, not when another version takes its place.
+# Stops the services when the package is removed, but not when it is upgraded.
 set -e
-if [ "$1" = remove ] && command -v systemctl >/dev/null; then
-	[ ! -d /run/systemd/system ] || systemctl stop stockd.service caddy.service
-	systemctl --no-reload disable stockd.service caddy.service
+[ "$1" = remove ] || exit 0
+if command -v systemctl >/dev/null; then
+	[ ! -d /run/systemd/system ] || systemctl stop stockd.service ticketrush-caddy.service
+	systemctl --no-reload disable stockd.service ticketrush-caddy.service
 fi
+/usr/lib/ticketrush/caddy-compat unlink

@@ -19,7 +19,7 @@ type demoCommand struct {
 	Rush         bool              `help:"After startup, simulate a crowd, reconcile, print the results and exit. The exit code is 0 only if all checks pass."`
 	Bots         bool              `help:"With --rush: add one bot for every four fans, and report how the bots fared."`
 	Nodes        int               `default:"3" help:"Number of nodes, 1 to 16 (${default})."`
-	Caddy        string            `type:"path" help:"The Caddy binary built by ./xcaddy.sh. Default: caddy next to this program, or bin/caddy."`
+	Caddy        string            `type:"path" help:"The Caddy binary built by ./xcaddy.sh. Default: ticketrush-caddy or caddy next to this program, or bin/caddy."`
 	Caddyfile    string            `type:"path" help:"Caddy's configuration. Default: the demo's Caddyfile in the working directory, this program's directory or its parent; otherwise the embedded copy."`
 	HTTPPort     int               `default:"8080" help:"Caddy's HTTP port; if it is in use, the next free one (${default})."`
 	HTTPSPort    int               `default:"8443" help:"Caddy's HTTPS port; if it is in use, the next free one (${default})."`
@@ -130,7 +130,8 @@ func (c *demoCommand) options(con console) (demo.Options, error) {
 		Pass:        pass,
 		RoomOptions: room, Executable: executable, NoEdge: c.NoEdge, Rate: c.Rate, MaxActive: c.MaxActive, Nodes: c.Nodes,
 		Out: con.err, Room: "demo", Event: "arena", Setup: demosetup.PutArenaOnSale, Mail: !c.NoMail,
-		Caddy: demosetup.FindExecutable(c.Caddy, filepath.Join(here, "caddy"), "bin/caddy"),
+		Caddy: demosetup.FindExecutable(c.Caddy, filepath.Join(here, "ticketrush-caddy"),
+			filepath.Join(here, "caddy"), "bin/caddy"),
 		Caddyfile: demosetup.FindCaddyfile(c.Caddyfile, "Caddyfile", filepath.Join(here, "Caddyfile"),
 			filepath.Join(here, "..", "Caddyfile")),
 		NodeSettings: func(int) map[string]string { return settings },
