@@ -5,7 +5,6 @@ package install
 import (
 	"crypto/tls"
 	"crypto/x509"
-	"encoding/json"
 	"fmt"
 	"net/http"
 	"os"
@@ -139,21 +138,22 @@ func TestGuideSellsTicket(t *testing.T) {
 	buyTicket(t, dir)
 }
 
-// awaitCluster waits until each node is ready, and knows all nodes by their host names and private addresses.
+// awaitCluster waits until each node knows all nodes by their host names and private addresses.
 func awaitCluster(t *testing.T, dir string) {
 	t.Helper()
 	key := strings.TrimSpace(shell(t, dir, "cat cluster/operator/api.key"))
 	for _, node := range nodes {
 		api := shop.New(shop.Options{URL: "http://" + node + ":7101", Key: key, Retry: shop.Once})
-		testkit.Until(t, node+" is ready and knows all nodes", func() bool {
-			if status, err := api.Open(t.Context(), "/readyz"); err != nil || status != http.StatusOK {
-				return false
+		testkit.Until(t, node+" knows all nodes", func() bool {
+			var status struct {
+				Nodes []struct {
+					ID, Addr string
+					Alive    bool
+				}
 			}
-			var status json.RawMessage
-			_, _, err := api.Do(t.Context(), shop.Call{Method: "GET", Path: "/admin/status", Into: &status})
+			_, _, err := api.Do(t.Context(), shop.Call{Method: http.MethodGet, Path: "/admin/status", Into: &status})
 			for i, peer := range nodes {
-				if !strings.Contains(string(status), fmt.Sprintf(`"n%d"`, i+1)) ||
-					!strings.Contains(string(status), peer+":7101") {
+				if !strings.Contains(fmt.Sprint(status.Nodes), fmt.Sprintf("{n%d %s:7101 true}", i+1, peer)) {
 					return false
 				}
 			}

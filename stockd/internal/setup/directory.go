@@ -49,7 +49,7 @@ func (dir *directory) create(f file) error {
 	if err != nil {
 		return err
 	}
-	defer os.Remove(temp.Name())
+	defer func() { _ = os.Remove(temp.Name()) }()
 	_, err = temp.Write(f.text)
 	if !f.secret {
 		err = errors.Join(err, temp.Chmod(0o644))

@@ -47,6 +47,7 @@ for machine in db:10 n1:11 n2:12 n3:13 edge:21; do
 	unshare --net --uts --mount sh -c "echo \$\$ >$dir/ready && exec sleep infinity" >/dev/null 2>&1 &
 	cat "$dir/ready" >"$dir/pid"
 	ip link add "$name" up master lan type veth peer name eth0 netns "$(cat "$dir/pid")"
+	# shellcheck disable=SC2087 # the variables are those of this loop
 	ssh "$address" bash -eu <<-END
 		$(declare -f overlay)
 		echo $name >/proc/sys/kernel/hostname
