@@ -168,6 +168,7 @@ var allowed = map[string][]string{
 	"test/bots":                  {"stockd/demo", "client/shop", "test/sim/mutants", "caddymodule/botfilter"},
 	"test/bots/cmd":              {"test/bots"},
 	"stockd/command/failure":     {},
+	"stockd/internal/probe":      {"stockd/command/failure"},
 	"internal/doctest":           {},
 	"stockd/internal/verifydraw": {"room/draw", "room/openlog", "stockd/command/failure", "stockd/textfile"},
 	"stockd/internal/setup":      {"pass", "stockd/command/failure", "stockd/textfile"},

@@ -17,6 +17,7 @@ import (
 	"ticketrush/client/shop"
 	"ticketrush/stockd/command/failure"
 	"ticketrush/stockd/config"
+	"ticketrush/stockd/internal/probe"
 
 	"github.com/alecthomas/kong"
 	_ "golang.org/x/crypto/x509roots/fallback" // authorities, where the machine has none, as in a container
@@ -29,6 +30,7 @@ type commands struct {
 	Migrate migrateCommand `cmd:"" group:"run" help:"Apply pending migrations to the ledger's schema."`
 	Site    siteCommand    `cmd:"" group:"run" help:"Serve the shop's web pages."`
 	Status  statusCommand  `cmd:"" group:"run" help:"Show nodes, waiting rooms, events and alarms."`
+	Probe   probe.Command  `cmd:"" group:"run" help:"Request a health check's URL. The exit code is 1 unless the status is 200."`
 	Outbox  outboxCommand  `cmd:"" group:"run" help:"List and retry unfinished calls to payment providers and the inventory."`
 	Feed    feedCommand    `cmd:"" group:"run" help:"Inspect the feed and its webhooks, and replay entries."`
 	Openapi openapiCommand `cmd:"" group:"run" name:"openapi" help:"Print the OpenAPI specification."`
