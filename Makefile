@@ -10,7 +10,7 @@ SQLC := CGO_ENABLED=0 $(GO) tool -modfile=scripts/tools/go.mod sqlc
 TEST_FLAGS ?= -timeout 25m
 PKG = ./...
 
-.PHONY: help docs demo example test test-short browser browser-walk screenshot race race-core check bench load sim sim-room mutants chaos bots fuzz generate build package clean postgres nginx dokuwiki freeze-schema
+.PHONY: help docs demo example test test-short test-containers browser browser-walk screenshot race race-core check bench load sim sim-room mutants chaos bots fuzz generate build package clean postgres nginx dokuwiki freeze-schema
 
 help: ## Show the targets.
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | awk -F':.*## ' '{printf "  make %-13s %s\n", $$1, $$2}'
@@ -66,6 +66,10 @@ browser: postgres nginx dokuwiki build ## Test the demo, a third-party site and 
 	chromium=$$(scripts/need-chromium.sh) && axe=$$(scripts/need-axe.sh) && htmx=$$(scripts/need-htmx.sh) && \
 		traefik=$$(scripts/need-traefik.sh) && CHROMIUM="$$chromium" AXE="$$axe" HTMX="$$htmx" TRAEFIK="$$traefik" \
 		$(GO) test -tags browser -count=1 -timeout 60m $(BROWSER_FLAGS) ./test/browser
+
+test-containers: postgres build ## Validate the Compose file and the Helm chart, and run their containers as processes. Needs root.
+	tools=$$(scripts/need-container-tools.sh) && PATH="$$tools:$$PATH" \
+		$(GO) test -tags deploy -count=1 -parallel 4 $(TEST_FLAGS) ./test/containers
 
 browser-walk: postgres build ## Run one browser test, from the queue to the ticket. Needs only Postgres and Chromium.
 	chromium=$$(scripts/need-chromium.sh) && CHROMIUM="$$chromium" \

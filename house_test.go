@@ -183,6 +183,7 @@ var allowed = map[string][]string{
 	"test/bench":         {"client/shop", "ledger/pgdev", "stockd/demo"},
 	"test/freeport":      {},
 	"test/install":       {},
+	"test/containers":    {},
 	"internal/venuetime": {},
 	"test/bench/cmd":     {"test/bench"},
 	"scripts/summary":    {},
