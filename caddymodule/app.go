@@ -20,6 +20,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"go.uber.org/zap"
 
+	"ticketrush/caddymodule/internal/request"
 	"ticketrush/caddymodule/internal/routecheck"
 	"ticketrush/caddymodule/line"
 	"ticketrush/caddymodule/upstream"
@@ -59,6 +60,7 @@ type App struct {
 	edge     string              // this edge's name
 	acquired []string            // rooms to release; Cleanup may run after a partial Provision
 	pages    sync.Map            // *page.Page by version
+	warn     sync.Once           // guards warnAboutHosts
 }
 
 // sharedRoom is the state of a room that all sites of one configuration share.
@@ -150,6 +152,7 @@ func (a *App) Start() error {
 	if err := routecheck.Check(a.ctx, roomOf); err != nil {
 		return err
 	}
+	a.warn.Do(a.warnAboutHosts)
 	if a.keys == nil && len(a.rooms) > 0 {
 		keys, err := generatedKeys(a.ctx, a.ctx.Storage())
 		if err != nil {
@@ -213,6 +216,7 @@ func (a *App) Stop() error {
 
 // Cleanup releases the rooms and connections. A room that no configuration uses any more saves its state and stops.
 func (a *App) Cleanup() error {
+	a.warn.Do(a.warnAboutHosts) // `caddy validate` skips Start, and the routes are incomplete during Provision
 	var errs []error
 	for _, name := range a.acquired {
 		_, err := line.Rooms.Delete(name)
@@ -256,6 +260,20 @@ func generatedKeys(ctx context.Context, storage certmagic.Storage) (*pass.Keyrin
 	}
 	keysFile.Store(&text)
 	return pass.ParseKeyring(text)
+}
+
+// warnAboutHosts logs each host of a site that the site's cookie_domain does not cover.
+func (a *App) warnAboutHosts() {
+	if len(a.rooms) == 0 {
+		return
+	}
+	routecheck.EachHost(a.ctx, func(handler caddyhttp.MiddlewareHandler, host string) {
+		if h, ok := handler.(*Handler); ok && h.CookieDomain != "" && !request.InDomain(host, h.CookieDomain) {
+			a.log.Warn("cookie_domain does not cover this host of the site, so its visitors get status 421; "+
+				"name a domain that includes the host, or remove cookie_domain",
+				zap.String("room", h.Room), zap.String("host", host), zap.String("cookie_domain", h.CookieDomain))
+		}
+	})
 }
 
 // roomOf implements routecheck.RoomOf.

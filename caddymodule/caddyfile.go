@@ -50,7 +50,12 @@ func (a *App) UnmarshalCaddyfile(d *caddyfile.Dispenser) error {
 	if d.NextArg() {
 		return d.ArgErr()
 	}
-	return directive.Block(d, "waiting_room", map[string]directive.Reader{
+	return directive.Block(d, "waiting_room", directive.RejectMisplaced(a.subdirectives(), new(Handler).subdirectives(),
+		"a site's waiting_room block, not in the global options"))
+}
+
+func (a *App) subdirectives() map[string]directive.Reader {
+	return map[string]directive.Reader{
 		"keys": directive.Text(&a.Keys), "edge": directive.Text(&a.Edge),
 		"stockd": func(d *caddyfile.Dispenser) error {
 			a.Stockd = new(StockdNodes)
@@ -62,7 +67,7 @@ func (a *App) UnmarshalCaddyfile(d *caddyfile.Dispenser) error {
 			}
 			return nil
 		},
-	})
+	}
 }
 
 // parseDirective parses the waiting_room directive. The matcher goes to the handler instead of the route, because the
@@ -135,7 +140,13 @@ func (h *Handler) UnmarshalCaddyfile(d *caddyfile.Dispenser) error {
 		}
 		return d.Errf("waiting_room takes one name; unexpected argument %q (settings go into a block)", d.Val())
 	}
-	return directive.Block(d, "waiting_room", map[string]directive.Reader{
+	readers := directive.RejectMisplaced(h.subdirectives(), new(App).subdirectives(),
+		"the waiting_room block of the global options, not in a site")
+	return directive.Block(d, "waiting_room", readers, "bypass", "release", "trust", "suspect") // these may repeat
+}
+
+func (h *Handler) subdirectives() map[string]directive.Reader {
+	return map[string]directive.Reader{
 		"protect": h.parseProtect, "title": directive.Text(&h.Title), "opens": directive.Moment(&h.Opens),
 		"lobby": directive.Duration(&h.Lobby), "beacon": h.parseBeacon, "ends": directive.Moment(&h.Ends),
 		"every": h.parseEvery, "rate": h.parseRate, "latency": directive.Duration(&h.Latency),
@@ -152,7 +163,7 @@ func (h *Handler) UnmarshalCaddyfile(d *caddyfile.Dispenser) error {
 		"bypass": h.parseBypass, "cookie_domain": h.parseCookieDomain, "filter": h.parseFilter, "places": h.parsePlaces,
 		"trust": h.parseTrust, "suspect": h.parseSuspect, "accounts": h.parseAccounts, "proof": h.parseCaptcha,
 		"origins": h.parseOrigins, "queue": h.parseQueue, "renew": h.parseRenew, "release": h.parseRelease,
-	}, "bypass", "release", "trust", "suspect") // these may repeat
+	}
 }
 
 // matcherResolver resolves the next token, a path or @name, to its matcher set.

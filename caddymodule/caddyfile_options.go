@@ -53,13 +53,16 @@ func (h *Handler) parseRate(d *caddyfile.Dispenser) error {
 	if len(args) > 0 && args[0] == "auto" {
 		args, into = args[1:], []*float64{&h.RateMin, &h.RateMax}
 	}
+	if text := strings.Join(args, " "); len(into) == 1 && len(args) > 1 && directive.RateHint(text) != "" {
+		args = []string{text} // one value with spaces, such as "200 per minute"
+	}
 	if len(args) != len(into) {
 		return d.Err("rate takes a number per second, or auto with a minimum and a maximum: rate 100, rate auto 50 400")
 	}
 	for i, text := range args {
 		v, err := strconv.ParseFloat(text, 64)
 		if err != nil || !(v > 0) {
-			return d.Errf("rate %q: want a number over 0", text)
+			return d.Errf("rate %q: want a number over 0%s", text, directive.RateHint(text))
 		}
 		*into[i] = v
 	}
@@ -265,11 +268,13 @@ func (h *Handler) parsePlaces(d *caddyfile.Dispenser) error {
 	}
 	free, err := strconv.Atoi(args[0])
 	if h.Places.Free = &free; err != nil || free < 0 {
-		return d.Errf("places %q: want the number of free places per network and hour", args[0])
+		return d.Errf("places %q: want the number of free places per network and hour%s", args[0],
+			directive.NumberHint(args[0]))
 	}
 	if len(args) == 2 {
 		if h.Places.Ceiling, err = strconv.Atoi(args[1]); err != nil || h.Places.Ceiling <= free {
-			return d.Errf("places %s %q: want a ceiling over the free places", args[0], args[1])
+			return d.Errf("places %s %q: want a ceiling over the free places%s", args[0], args[1],
+				directive.NumberHint(args[1]))
 		}
 	}
 	if err := directive.Block(d, "places", map[string]directive.Reader{"private": directive.Flag(&h.Places.Private),

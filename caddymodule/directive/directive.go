@@ -3,6 +3,7 @@ package directive
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/caddyserver/caddy/v2"
@@ -36,6 +37,17 @@ func Block(d *caddyfile.Dispenser, of string, readers map[string]Reader, repeate
 	return nil
 }
 
+// RejectMisplaced returns readers, extended by a Reader for each name that only other has. That Reader fails, and
+// reports that the subdirective belongs in the given location.
+func RejectMisplaced(readers, other map[string]Reader, location string) map[string]Reader {
+	for name := range other {
+		if readers[name] == nil {
+			readers[name] = func(d *caddyfile.Dispenser) error { return d.Errf("%s belongs in %s", name, location) }
+		}
+	}
+	return readers
+}
+
 // Flag returns a Reader for a subdirective without arguments.
 func Flag(into *bool) Reader {
 	return func(d *caddyfile.Dispenser) error {
@@ -51,7 +63,11 @@ func Text(into *string) Reader {
 	return func(d *caddyfile.Dispenser) error {
 		name := d.Val()
 		args := d.RemainingArgs()
-		if len(args) != 1 || args[0] == "" {
+		if len(args) > 1 {
+			return d.Errf("%s takes one argument, got %d; put a value with spaces in quotes: %[1]s %[3]q",
+				name, len(args), strings.Join(args, " "))
+		}
+		if len(args) == 0 || args[0] == "" {
 			return d.Errf("%s takes one argument, which must not be empty; got %d", name, len(args))
 		}
 		*into = args[0]
@@ -62,14 +78,19 @@ func Text(into *string) Reader {
 // Parsed returns a Reader for one argument that the parse function accepts. The want parameter describes valid values
 // for the error message.
 func Parsed(want string, parse func(text string) (ok bool)) Reader {
+	return parsed(func(string) string { return want }, parse)
+}
+
+// parsed is like Parsed, with a description that depends on the rejected text.
+func parsed(want func(text string) string, parse func(text string) (ok bool)) Reader {
 	return func(d *caddyfile.Dispenser) error {
-		var text string
-		name := d.Val()
-		if err := Text(&text)(d); err != nil {
-			return err
+		name, args := d.Val(), d.RemainingArgs()
+		text := strings.Join(args, " ")
+		if text == "" {
+			return d.Errf("%s has no value: want %s", name, want(text))
 		}
-		if !parse(text) {
-			return d.Errf("%s %q: want %s", name, text, want)
+		if len(args) > 1 || !parse(text) {
+			return d.Errf("%s %q: want %s", name, text, want(text))
 		}
 		return nil
 	}
@@ -77,7 +98,7 @@ func Parsed(want string, parse func(text string) (ok bool)) Reader {
 
 // Number returns a Reader for a non-zero number.
 func Number[V comparable](into *V, parse func(string) (V, error)) Reader {
-	return Parsed("a number over 0", func(text string) bool {
+	return parsed(func(text string) string { return "a number over 0" + NumberHint(text) }, func(text string) bool {
 		v, err := parse(text)
 		var zero V
 		*into = v
@@ -96,7 +117,7 @@ func Duration(into *caddy.Duration) Reader {
 
 // Moment returns a Reader for an RFC 3339 time.
 func Moment(into **time.Time) Reader {
-	return Parsed("a time with its zone, such as 2026-12-01T10:00:00+01:00", func(text string) bool {
+	return parsed(wantMoment, func(text string) bool {
 		at, err := time.Parse(time.RFC3339, text)
 		*into = &at
 		return err == nil

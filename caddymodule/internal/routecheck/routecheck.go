@@ -1,4 +1,5 @@
-// Package routecheck verifies that Caddy's routes deliver the requests for a room's endpoints to its handler.
+// Package routecheck inspects Caddy's routes: whether they deliver the requests for a room's endpoints to its handler,
+// and which hosts a handler serves.
 package routecheck
 
 import (
@@ -40,7 +41,7 @@ func checkSite(routes caddyhttp.RouteList, roomOf RoomOf) error {
 				if room, ok := roomOf(handler); ok {
 					rooms[room] = rooms[room] || allMatch(on, "/.wr/v1/"+room+"/frontier")
 				} else if h, ok := handler.(*caddyhttp.Subroute); ok {
-					if matchesHost(route.MatcherSets) {
+					if len(hostsOf(route.MatcherSets)) > 0 {
 						errs = append(errs, checkSite(h.Routes, roomOf))
 					} else {
 						walk(h.Routes, on)
@@ -58,17 +59,6 @@ func checkSite(routes caddyhttp.RouteList, roomOf RoomOf) error {
 		}
 	}
 	return errors.Join(errs...)
-}
-
-func matchesHost(sets caddyhttp.MatcherSets) bool {
-	for _, set := range sets {
-		for _, matcher := range set {
-			if _, ok := matcher.(*caddyhttp.MatchHost); ok {
-				return true
-			}
-		}
-	}
-	return false
 }
 
 // allMatch reports whether path passes the matchers of every nesting level. Only path matchers are evaluated.
