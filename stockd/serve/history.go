@@ -91,6 +91,9 @@ func (s *status) sample(ctx context.Context, now time.Time) {
 	samples := map[string]admin.Sample{"": {FlushP50Ms: rates.FlushP50Ms, FlushP99Ms: rates.FlushP99Ms}}
 	for _, t := range totals {
 		e, _ := catalog.ByNumber(t.Event)
+		for i := range e.Segments {
+			t.Free = max(0, t.Free-int64(e.Segments[i].Unsold)) // the ledger counts stock without a price as free
+		}
 		for _, organiser := range slices.Compact([]string{"", e.Organiser}) {
 			sum := samples[organiser]
 			sum.Free, sum.Held, sum.Paying, sum.Sold = sum.Free+t.Free, sum.Held+t.Held, sum.Paying+t.Paying, sum.Sold+t.Sold

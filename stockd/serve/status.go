@@ -172,6 +172,10 @@ func (s *status) event(e *node.Event) admin.Event {
 	at := map[string]int{}
 	for i := range e.Segments {
 		segment := &e.Segments[i]
+		c := counts[segment.No]
+		if segment.Unsold > 0 && segment.Unsold == segment.Capacity && c.Held+c.Paying+c.Sold == 0 {
+			continue // nothing in it has a price
+		}
 		n, ok := at[segment.Section]
 		if !ok {
 			n = len(out.Sections)
@@ -179,8 +183,8 @@ func (s *status) event(e *node.Event) admin.Event {
 			name, _, _ := strings.Cut(segment.Name, " · ")
 			out.Sections = append(out.Sections, admin.Section{ID: segment.Section, Name: name, Area: segment.Area})
 		}
-		c, section := counts[segment.No], &out.Sections[n]
-		section.Capacity += int(segment.Capacity)
+		section := &out.Sections[n]
+		section.Capacity += int(segment.Capacity - segment.Unsold)
 		section.Free += int(c.Free)
 		section.Held += int(c.Held)
 		section.Paying += int(c.Paying)
