@@ -203,6 +203,8 @@ type RoomState struct {
 	Settings  room.Settings `json:"settings"`
 
 	TurnsEnded uint64 `json:"turns_ended,omitempty"` // since this node became the owner
+
+	Passthrough bool `json:"passthrough,omitempty"` // every visitor bypasses the queue
 }
 
 // RoomEdge is an edge that has synced recently.

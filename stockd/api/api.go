@@ -52,7 +52,7 @@ type Config struct {
 	Registry   *prometheus.Registry
 	// Status returns the body of /admin/status. A non-empty organiser restricts it to that organiser's events.
 	Status func(ctx context.Context, organiser string) (any, error)
-	// SteerRoom pauses or resumes a waiting room, or sets its limits.
+	// SteerRoom pauses or resumes a waiting room, starts or ends passthrough, or sets its limits.
 	SteerRoom func(ctx context.Context, room, action, reason string, rate float64, maxActive int) error
 	// Pages maps paths such as /sandbox/ to the pages of payment providers.
 	Pages map[string]http.Handler

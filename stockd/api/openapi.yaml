@@ -1759,8 +1759,10 @@ paths:
     post:
       operationId: changeRoom
       tags: [operation]
-      summary: Pause or resume a waiting room, or set its admission limits.
-      description: It needs a key of the operator or of the room's owner. It is idempotent and needs no Idempotency-Key.
+      summary: Pause or resume a waiting room, switch passthrough, or set its admission limits.
+      description: >-
+        It needs a key of the operator or of the room's owner. The action passthrough lets every visitor bypass the queue,
+        and enforce ends that; both need a key of the operator. It is idempotent and needs no Idempotency-Key.
       security: [{apiKey: [ops]}]
       requestBody:
         required: true
@@ -1771,7 +1773,7 @@ paths:
               additionalProperties: false
               required: [action, reason]
               properties:
-                action: {type: string, enum: [pause, resume, rate]}
+                action: {type: string, enum: [pause, resume, rate, passthrough, enforce]}
                 rate: {type: number, description: Admissions per second., exclusiveMinimum: 0, maximum: 100000}
                 max_active: {type: integer, description: The maximum number of admitted visitors., minimum: 1, maximum: 1000000}
                 reason: {type: string, description: The room's log publishes it., minLength: 1, maxLength: 300}

@@ -111,6 +111,14 @@ func rejectsForeignRoom(t *testing.T, c *cluster) {
 	change(`{"organiser":"rival"}`)
 	redeem(own).want(t, 200, "")
 	wantControl(204, `"name":"arena"`)
+	for action, shown := range map[string]string{"passthrough": `"passthrough":true`, "enforce": `!"passthrough"`} {
+		body := `{"action":"` + action + `","reason":"x"}`
+		c.do(0, "POST", "/v1/rooms/arena/changes", body, rival).want(t, 403, "forbidden")
+		c.do(0, "POST", "/v1/rooms/arena/changes", body, ops).want(t, 204, "")
+		for node := range 2 {
+			c.do(node, "GET", "/admin/status", "", rival).want(t, 200, "").shows(t, shown)
+		}
+	}
 	if got := c.auditOf("arena"); !strings.Contains(got, "access: owner the operator, open to [rival third]; reason") {
 		t.Errorf("audit log: %s", got)
 	}

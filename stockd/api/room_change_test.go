@@ -17,6 +17,7 @@ func TestRoomChangeValidation(t *testing.T) {
 		`{"action":"end","reason":"x"}`, `{"action":"rate","reason":"x"}`, `{"action":"pause","rate":5,"reason":"x"}`,
 		`{"action":"rate","rate":0,"reason":"x"}`, `{"action":"rate","rate":100001,"reason":"x"}`,
 		`{"action":"rate","max_active":0,"reason":"x"}`, `{"action":"pause"}`,
+		`{"action":"passthrough","rate":5,"reason":"x"}`,
 		fmt.Sprintf(`{"action":"pause","reason":"%0301d"}`, 0),
 	} {
 		c.do(0, "POST", "/v1/rooms/none/changes", body, ops).want(t, 422, "invalid")

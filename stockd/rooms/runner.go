@@ -243,6 +243,7 @@ func (t *runner) state() client.RoomState {
 		s.Phase, s.Edition, s.Waiting, s.Inside, s.MaxActive, s.Rate, s.ShowRate = d.Phase, d.Edition, d.Waiting, d.Inside,
 			d.MaxActive, d.Rate, d.ShowRate
 		s.Joined, s.Granted, s.TurnsEnded, s.DrawWaits = d.Joined, d.Granted, d.TurnsEnded, h.Waits()
+		s.Passthrough = d.Through
 		if err != nil {
 			s.NotReady = err.Error()
 		}

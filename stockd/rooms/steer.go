@@ -13,8 +13,9 @@ import (
 // steerTimeout is the timeout for sending a change to another node.
 const steerTimeout = 5 * time.Second
 
-// Steer pauses or resumes a room's queue, or sets its limits if action is "rate". A zero limit is left unchanged. The
-// caller must validate the values. The change may have been applied despite an error, and is safe to retry.
+// Steer applies the action "pause", "resume", "passthrough" or "enforce" to a room, or sets its limits if action is
+// "rate". A zero limit is left unchanged. The caller must validate the values. The change may have been applied despite
+// an error, and is safe to retry.
 func (r *Rooms) Steer(ctx context.Context, name, action, reason string, rate float64, maxActive int) error {
 	c := host.Change{Action: action, Reason: reason, Rate: rate, MaxActive: maxActive}
 	part, err := client.PartitionOfRoom(name), errNotReady

@@ -60,7 +60,7 @@ func adminRoom(s client.RoomState) admin.Room {
 	out := admin.Room{
 		Name: s.Room, State: string(s.Phase), Owner: s.Owner, Waiting: int64(s.Waiting), Inside: int64(s.Inside),
 		MaxActive: int64(s.MaxActive), Rate: s.Rate,
-		Admitted: s.Admitted, Why: s.NotReady,
+		Admitted: s.Admitted, Why: s.NotReady, Passthrough: s.Passthrough,
 	}
 	if s.Settings.Auto && out.Why == "" {
 		out.Why = "automatic"

@@ -43,6 +43,15 @@ func TestOperatorControlsRoom(t *testing.T) {
 	ops.press("Resume the line")
 	other.until("be let in", `document.querySelectorAll('#map .section').length > 50`)
 
+	ops.press("Start passthrough")
+	ops.fill("Reason", "A drill")
+	ops.press("Start passthrough")
+	ops.expectTexts(".room .state", "Open", "Passthrough")
+	ops.press("End passthrough")
+	ops.fill("Reason", "The drill is over")
+	ops.press("End passthrough")
+	ops.expectTexts(".room .state", "Open")
+
 	// Allow only one status response after the reload. It must include the history.
 	ops.do("block all later responses", injectScript(`{ const send = fetch; let n = 0;
 		window.fetch = (url, o) => (url === '/admin/status' && n++ ? new Promise(() => {}) : send(url, o)); }`))

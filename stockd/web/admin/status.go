@@ -50,6 +50,8 @@ type Room struct {
 	Rate     float64 `json:"rate"`
 	Admitted float64 `json:"admitted"`
 	Why      string  `json:"why,omitempty"`
+	// Passthrough is set while an operator lets every visitor bypass the queue.
+	Passthrough bool `json:"passthrough,omitempty"`
 }
 
 // Node is the status of a cluster member. A node that has dropped out of gossip stays listed, with Alive false, until
@@ -97,7 +99,8 @@ type Event struct {
 	Over bool `json:"over"`
 }
 
-// Section holds the stock counts of a section or area. Capacity = Free + Held + Paying + Sold.
+// Section holds the stock counts of a section or area. Capacity = Free + Held + Paying + Sold. Stock without a price
+// is not counted, and a section that has no other stock is omitted.
 type Section struct {
 	ID       string `json:"id"`
 	Name     string `json:"name"`

@@ -22,11 +22,13 @@ type roomChangeBody struct {
 	MaxActive *int      `json:"max_active,omitempty"`
 }
 
+func (b *roomChangeBody) changesMode() bool { return b.Action == "passthrough" || b.Action == "enforce" }
+
 func (b *roomChangeBody) check() error {
 	var f problem.FieldErrors
 	limits := b.Rate != nil || b.MaxActive != nil
-	if limits && b.Action != "rate" || !limits && b.Action != "pause" && b.Action != "resume" {
-		f.Add("/action", "Must be pause, resume, or rate with rate or max_active.")
+	if limits && b.Action != "rate" || !limits && b.Action != "pause" && b.Action != "resume" && !b.changesMode() {
+		f.Add("/action", "Must be pause, resume, passthrough, enforce, or rate with rate or max_active.")
 	}
 	if rate := rest.ValueOr(b.Rate, 1); rate <= 0 || rate > roomRateMax {
 		f.Add("/rate", "Must be above 0 and at most %d visitors per second. Pause the room to stop admissions.", roomRateMax)
@@ -44,7 +46,8 @@ func (b *roomChangeBody) check() error {
 }
 
 // ChangeRoom handles POST /v1/rooms/{room}/changes. It pauses or resumes a waiting room, or sets its admission limits.
-// It requires a key of the operator or of the room's owner.
+// It requires a key of the operator or of the room's owner. Only the operator can start or end passthrough, because
+// that mode also disables the bot filter and the account checks of the operator's edges.
 func (s *Server) ChangeRoom(w http.ResponseWriter, r *http.Request) error {
 	key, err := s.RequireKey(r, rest.ScopeOps)
 	if err != nil {
@@ -59,6 +62,9 @@ func (s *Server) ChangeRoom(w http.ResponseWriter, r *http.Request) error {
 	}
 	if err := body.check(); err != nil {
 		return err
+	}
+	if body.changesMode() && key.Organiser != "" {
+		return problem.New(problem.Forbidden, "Only the operator can start or end passthrough.")
 	}
 	room, known := r.PathValue("room"), false
 	if rest.RoomNamePattern.MatchString(room) {

@@ -81,8 +81,9 @@ export class Parts {
         $('rooms').append(element('article', {className: 'room'}, header, body));
       }
       const kept = this.#rooms.get(r.name);
-      if (kept.room?.state !== r.state) {
-        kept.header.replaceChildren(element('h3', {}, r.name), badge(r.state));
+      if (kept.room?.state !== r.state || kept.room.passthrough !== r.passthrough) {
+        kept.header.replaceChildren(element('h3', {}, r.name), badge(r.state || 'unavailable'),
+          r.passthrough ? badge('passthrough') : '');
         kept.header.append(roomButtons(r, () => kept.room, this.#changed));
       }
       kept.room = r;
