@@ -23,6 +23,7 @@ func (l layer) String() string { return [...]string{"core", "checkout", "storefr
 var layers = map[string]layer{
 	"stockd/order/steps":      core, // pure functions that the ledger and the simulator share
 	"stockd/internal/catalog": core,
+	"stockd/web/admin":        core, // static files, which the edge's live page shares
 	"test/freeport":           core,
 
 	"stockd/contact": checkout,

@@ -11,6 +11,7 @@ import (
 
 	"ticketrush/caddymodule/botfilter"
 	"ticketrush/caddymodule/internal/admin"
+	"ticketrush/caddymodule/internal/live"
 	"ticketrush/caddymodule/internal/respond"
 	"ticketrush/caddymodule/line"
 	"ticketrush/room"
@@ -18,14 +19,15 @@ import (
 
 func init() {
 	caddy.RegisterModule(new(Admin))
+	live.RegisterCommand()
 }
 
 // Admin adds the waiting rooms to Caddy's admin API. A change is durable before the response is sent, and survives
 // restarts and reloads. A changed rate or max_active applies until that value changes in the Caddyfile. If stockd owns
 // the room, any edge accepts the call and forwards it.
 //
-// GET /waiting_room/rooms lists the rooms. These routes are below /waiting_room/rooms/{room}, and every POST also
-// accepts a "reason" field:
+// GET /waiting_room/rooms lists the rooms, and GET /waiting_room/live?span=15m adds their history. These routes are
+// below /waiting_room/rooms/{room}, and every POST also accepts a "reason" field:
 //
 //	GET                                             returns the room's state, owner and last error
 //	POST /pause, /resume                            stops and restarts admission
@@ -48,7 +50,16 @@ func (*Admin) CaddyModule() caddy.ModuleInfo {
 }
 
 // Routes implements caddy.AdminRouter.
-func (*Admin) Routes() []caddy.AdminRoute { return admin.Routes(serveFilter) }
+func (*Admin) Routes() []caddy.AdminRoute { return admin.Routes(serveFilter, configOf) }
+
+// configOf implements admin.ConfigFunc.
+func configOf(name string) admin.Config {
+	app := activeApp.Load()
+	if app == nil || app.rooms[name] == nil {
+		return admin.Config{}
+	}
+	return admin.Config{Mode: app.rooms[name].site.Mode, AutoRate: app.rooms[name].settings.Auto}
+}
 
 var _ caddy.AdminRouter = (*Admin)(nil)
 

@@ -104,6 +104,22 @@ func (e *Edge) eligibleView(rank uint64) View {
 	return v
 }
 
+// WaitAtEnd returns the estimated wait of a visitor who joins the main queue now. It is 0 if the queue is empty. The
+// known result is false unless the room is open and, if visitors wait, has an estimate.
+func (e *Edge) WaitAtEnd(now time.Time) (wait time.Duration, known bool) {
+	d := e.doc
+	if d == nil || e.Phase(now) != PhaseOpen || d.Stock != nil && d.Stock.SoldOut {
+		return 0, false
+	}
+	ahead := d.backlogUpTo(slowFloor) + int64(d.Histogram.countUpTo(slowFloor)) -
+		int64(d.Histogram.countUpTo(d.Frontier[GroupMain]))
+	if ahead <= 0 {
+		return 0, true
+	}
+	wait = d.wait(GroupMain, ahead+1)
+	return wait, wait > 0
+}
+
 // backlogUpTo counts the visitors with at most the given rank who are eligible and requesting a pass, but have none
 // yet. It counts only those in the rank's group (main queue or slow lane).
 func (d *Document) backlogUpTo(rank uint64) int64 {

@@ -12,6 +12,7 @@ import (
 	"go.uber.org/zap"
 
 	"ticketrush/caddymodule/botfilter"
+	"ticketrush/caddymodule/internal/history"
 	"ticketrush/caddymodule/page"
 	"ticketrush/caddymodule/upstream"
 	"ticketrush/pass"
@@ -60,6 +61,7 @@ type Room struct {
 
 	sessions *sessions
 	local    localMode
+	history  history.Log
 
 	events    eventQueue
 	wake      chan struct{}
@@ -282,6 +284,7 @@ func (k *Room) run(ctx context.Context) {
 	defer k.owners.Wait()
 	defer k.stopCurrentOwner() // after the last sync
 	k.owners.Go(func() { k.events.run(ctx) })
+	k.owners.Go(func() { k.recordHistory(ctx) })
 	timer := time.NewTimer(0)
 	defer timer.Stop()
 	pause := time.NewTimer(0)

@@ -33,8 +33,9 @@ const maxBodyBytes = 16 << 10
 type FilterFunc func(http.ResponseWriter, *http.Request, *line.Room) error
 
 // Routes returns the routes of the API.
-func Routes(serveFilter FilterFunc) []caddy.AdminRoute {
+func Routes(serveFilter FilterFunc, configOf ConfigFunc) []caddy.AdminRoute {
 	return []caddy.AdminRoute{
+		{Pattern: livePath, Handler: caddy.AdminHandlerFunc(configOf.serveLive)},
 		{Pattern: BasePath, Handler: caddy.AdminHandlerFunc(listRooms)},
 		{Pattern: BasePath + "/", Handler: caddy.AdminHandlerFunc(func(w http.ResponseWriter, r *http.Request) error {
 			return serveRoom(w, r, serveFilter)
@@ -46,20 +47,25 @@ func listRooms(w http.ResponseWriter, r *http.Request) error {
 	if r.Method != http.MethodGet {
 		return Errorf(http.StatusMethodNotAllowed, "use GET")
 	}
+	respond.JSON(w, http.StatusOK, map[string]any{"rooms": describeAll(r.Context(), Describe)})
+	return nil
+}
+
+// describeAll calls describe concurrently for all rooms, and returns the results sorted by the rooms' names.
+func describeAll[T any](ctx context.Context, describe func(context.Context, *line.Room) T) []T {
 	var all []*line.Room
 	line.Rooms.Range(func(_, value any) bool { // blocks reloads, so only collect here
 		all = append(all, value.(*line.Room))
 		return true
 	})
-	rooms := make([]Room, len(all))
+	slices.SortFunc(all, func(a, b *line.Room) int { return strings.Compare(a.Name, b.Name) })
+	rooms := make([]T, len(all))
 	var wg sync.WaitGroup
 	for i, k := range all {
-		wg.Go(func() { rooms[i] = Describe(r.Context(), k) })
+		wg.Go(func() { rooms[i] = describe(ctx, k) })
 	}
 	wg.Wait()
-	slices.SortFunc(rooms, func(a, b Room) int { return strings.Compare(a.Room, b.Room) })
-	respond.JSON(w, http.StatusOK, map[string]any{"rooms": rooms})
-	return nil
+	return rooms
 }
 
 func serveRoom(w http.ResponseWriter, r *http.Request, serveFilter FilterFunc) error {

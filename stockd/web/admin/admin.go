@@ -29,21 +29,27 @@ var pages = []string{"/admin", "/admin/{$}", "/admin/events", "/admin/counter", 
 // at both /admin and /admin/. The API handles the more specific routes: GET /admin/status and those below
 // /admin/finance/. Handler requires no authentication, because the pages are static and contain no data.
 func Handler() http.Handler {
+	return serveFiles(static, "static/*", func(name string) []string {
+		if path.Ext(name) == ".html" {
+			return pages
+		}
+		return []string{"/admin/assets/" + path.Base(name)}
+	})
+}
+
+// serveFiles serves each file that matches the glob at the paths that pathsOf returns for its name.
+func serveFiles(files embed.FS, glob string, pathsOf func(name string) []string) http.Handler {
 	mux := http.NewServeMux()
-	names, err := fs.Glob(static, "static/*")
+	names, err := fs.Glob(files, glob)
 	if err != nil {
 		panic(err) // unreachable: the pattern is valid
 	}
 	for _, name := range names {
-		body, err := static.ReadFile(name)
+		body, err := files.ReadFile(name)
 		if err != nil {
 			panic(err)
 		}
-		paths := []string{"/admin/assets/" + path.Base(name)}
-		if path.Ext(name) == ".html" {
-			paths = pages
-		}
-		for _, p := range paths {
+		for _, p := range pathsOf(name) {
 			mux.Handle("GET "+p, fileHandler(name, body))
 		}
 	}

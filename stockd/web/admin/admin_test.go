@@ -3,8 +3,10 @@ package admin
 import (
 	"encoding/json"
 	"io"
+	"io/fs"
 	"net/http"
 	"net/http/httptest"
+	"net/url"
 	"os"
 	"regexp"
 	"strings"
@@ -56,6 +58,30 @@ func TestEveryReferenceIsServed(t *testing.T) {
 	}
 	if files, err := static.ReadDir("static"); err != nil || len(seen) != len(files) {
 		t.Errorf("%d files are reached: %v", len(seen), seen)
+	}
+}
+
+func TestEdgePageIsCompleteAndHasCSP(t *testing.T) {
+	t.Parallel()
+	reference := regexp.MustCompile(`(?:src="|stylesheet" href="|from ')([^"']+)`)
+	handler, seen := EdgeHandler(), map[string]bool{}
+	for todo := []*url.URL{{Path: "/"}}; len(todo) > 0; todo = todo[1:] {
+		at := todo[0]
+		if seen[at.Path] {
+			continue
+		}
+		seen[at.Path] = true
+		w := httptest.NewRecorder()
+		handler.ServeHTTP(w, httptest.NewRequest(http.MethodGet, at.Path, nil))
+		if w.Code != http.StatusOK || w.Header().Get("Content-Security-Policy") != csp {
+			t.Errorf("%s: status %d, headers %v", at, w.Code, w.Header())
+		}
+		for _, m := range reference.FindAllStringSubmatch(w.Body.String(), -1) {
+			todo = append(todo, at.ResolveReference(&url.URL{Path: m[1]}))
+		}
+	}
+	if files, err := fs.Glob(edgeFiles, "*/*"); err != nil || len(seen) != len(files) {
+		t.Errorf("reached %v of %v", seen, files)
 	}
 }
 

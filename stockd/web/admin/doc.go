@@ -5,5 +5,6 @@
 // requests and fills in the Status. The page itself is public and contains no data: it prompts for an API key, keeps it
 // in memory only, and sends it as a bearer token with every request.
 //
-// The package imports nothing from this module.
+// EdgeHandler serves the live page of a single edge, which shares styles, charts and controls with these pages. The
+// package imports nothing from this module, so that the edge can import it.
 package admin

@@ -21,7 +21,19 @@ function ceiling(n) {
 
 const ago = (ms) => (ms < 90_000 ? `${Math.round(ms / 1000)} s ago` : ms < 5_400_000 ? `${Math.round(ms / 60_000)} min ago` : `${number(ms / 3_600_000, 1)} h ago`);
 
-/** lines: [field, label, colour variable, filled]. Draws into host, again at each call. */
+const valueText = (value, digits) => (value === null ? 'unknown' : number(value ?? 0, digits, digits));
+
+/** Splits samples into the runs in which field is not null. */
+function knownRuns(samples, field) {
+  const runs = [[]];
+  for (const s of samples) {
+    if (s[field] === null) runs.push([]);
+    else runs.at(-1).push(s);
+  }
+  return runs.filter((run) => run.length);
+}
+
+/** lines: [field, label, colour variable, filled]. Draws into host, again at each call. A null value leaves a gap. */
 export function lineChart(host, samples, lines, digits = 0) {
   if (samples.length < 2) {
     host.replaceChildren(Object.assign(document.createElement('p'), {className: 'none', textContent: 'Collecting'}));
@@ -39,7 +51,7 @@ export function lineChart(host, samples, lines, digits = 0) {
   svg.setAttribute('class', 'chart');
   svg.setAttribute('viewBox', `0 0 ${width} ${height}`);
   svg.setAttribute('role', 'img');
-  svg.setAttribute('aria-label', lines.map(([f, label]) => `${label} now ${number(samples.at(-1)[f] ?? 0, digits, digits)}`).join(', '));
+  svg.setAttribute('aria-label', lines.map(([f, label]) => `${label} now ${valueText(samples.at(-1)[f], digits)}`).join(', '));
   for (const share of [0, 0.5, 1]) {
     const at = y(most * share);
     make('line', {class: 'grid', x1: left, x2: width - right, y1: at, y2: at}, svg);
@@ -50,10 +62,12 @@ export function lineChart(host, samples, lines, digits = 0) {
   make('text', {x: left, y: height - 3}, svg, ago(t1 - t0));
   make('text', {x: width - right, y: height - 3, 'text-anchor': 'end'}, svg, 'now');
   for (const [field, , colour, filled] of lines) {
-    const d = samples.map((s, i) => `${i ? 'L' : 'M'}${x(s.t).toFixed(1)} ${y(s[field] ?? 0).toFixed(1)}`).join('');
-    const base = y(0);
-    if (filled) make('path', {class: 'under', d: `${d}L${x(t1).toFixed(1)} ${base}L${left} ${base}Z`}, svg).style.setProperty('--c', `var(--${colour})`);
-    make('path', {class: 'line', d}, svg).style.setProperty('--c', `var(--${colour})`);
+    for (const run of knownRuns(samples, field)) {
+      const d = run.map((s, i) => `${i ? 'L' : 'M'}${x(s.t).toFixed(1)} ${y(s[field] ?? 0).toFixed(1)}`).join('');
+      const [base, from, to] = [y(0), x(run[0].t).toFixed(1), x(run.at(-1).t).toFixed(1)];
+      if (filled) make('path', {class: 'under', d: `${d}L${to} ${base}L${from} ${base}Z`}, svg).style.setProperty('--c', `var(--${colour})`);
+      make('path', {class: 'line', d}, svg).style.setProperty('--c', `var(--${colour})`);
+    }
   }
   const shown = cursor(svg, samples, lines, hover.get(host), {x, y, top, base: y(0), width, left, right});
   host.replaceChildren(legend(lines, shown, digits, t1), svg);
@@ -71,7 +85,7 @@ function cursor(svg, samples, lines, share, at) {
   const t = samples[0].t + Math.min(Math.max(share, 0), 1) * (samples.at(-1).t - samples[0].t);
   const sample = samples.reduce((a, b) => (Math.abs(b.t - t) < Math.abs(a.t - t) ? b : a));
   make('line', {class: 'cursor', x1: at.x(sample.t), x2: at.x(sample.t), y1: at.top, y2: at.base}, svg);
-  for (const [field, , colour] of lines) make('circle', {class: 'point', cx: at.x(sample.t), cy: at.y(sample[field] ?? 0), r: 4.5}, svg).style.setProperty('--c', `var(--${colour})`);
+  for (const [field, , colour] of lines.filter(([f]) => sample[f] !== null)) make('circle', {class: 'point', cx: at.x(sample.t), cy: at.y(sample[field] ?? 0), r: 4.5}, svg).style.setProperty('--c', `var(--${colour})`);
   return sample;
 }
 
@@ -81,7 +95,7 @@ function legend(lines, sample, digits, now) {
     const key = Object.assign(document.createElement('span'), {className: 'key'});
     key.style.setProperty('--c', `var(--${colour})`);
     const li = document.createElement('li');
-    li.append(key, label, Object.assign(document.createElement('b'), {textContent: number(sample[field] ?? 0, digits, digits)}));
+    li.append(key, label, Object.assign(document.createElement('b'), {textContent: valueText(sample[field], digits)}));
     list.append(li);
   }
   if (now - sample.t > 1000) list.append(Object.assign(document.createElement('li'), {textContent: ago(now - sample.t)}));
