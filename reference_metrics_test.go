@@ -22,6 +22,7 @@ var metricSections = []struct {
 	dirs  []string
 }{
 	{"Edge", []string{"caddymodule"}},
+	{"Visitors: from the edge or node that owns the room", []string{"internal/roommetrics"}},
 	{"Node: inventory and cluster", []string{"stockd/node"}},
 	{"Node: HTTP API, connections and load shedding", []string{"stockd/api", "stockd/internal/rest"}},
 	{"Node: waiting rooms", []string{"stockd/rooms"}},
@@ -32,7 +33,7 @@ var metricSections = []struct {
 
 const metricsIntro = `# Metrics
 Nodes serve Prometheus metrics at ~/metrics~ on the API listener. Edges add theirs to Caddy's ~/metrics~ on the admin
-endpoint.
+endpoint, or on [a listener of its own](../operate/monitor.md#scrape-an-edge).
 
 ~~~
 curl -s localhost:7101/metrics | grep ^stockd_flush
@@ -41,7 +42,7 @@ curl -s localhost:2019/metrics | grep ^ticketrush_room
 
 A metric with labels may be absent until it has a value. Gauges that describe a room, such as
 ~ticketrush_room_inside~, come only from the room's owner, so a sum over all targets counts each room once. Nodes also
-export the standard ~go_*~ and ~process_*~ metrics. For alerts, see [Monitoring](../operate/monitor.md).
+export the standard ~go_*~ and ~process_*~ metrics. For alerts, see [Alerts](../operate/alerts.md).
 `
 
 // TestReferenceMetrics generates the metrics page. It reads the declarations from the source, because a registry

@@ -30,6 +30,8 @@ type Room struct {
 	// Member reports whether a visitor is on the draw's list. The driver sets it after the draw. If it is nil, every lobby
 	// rank is accepted.
 	Member func(Tid) bool
+	// Observer receives the visitor statistics. It may be nil.
+	Observer Observer
 
 	set       Settings
 	state     State
@@ -139,7 +141,7 @@ func restore(set Settings, state State, now time.Time) (*Room, error) {
 // The clock never goes back.
 func (r *Room) advanceClock(now time.Time) int64 {
 	r.now = max(r.now, now.UnixMilli())
-	r.state.purge(r.now)
+	r.state.purge(r.now, r.observeStay)
 	return r.now
 }
 

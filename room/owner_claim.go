@@ -93,6 +93,7 @@ func (r *Room) Tick(now time.Time) []Decision {
 	r.auto.tick(at, r.hasDemand)
 	lost := r.tokens.fill(at, r.rate(), len(r.pending) > 0)
 	r.releaseSlots(at)
+	r.observeAbandoned(at)
 	var out []Decision
 	// Reject invalidated claims first, so that a previous bearer cannot receive the new bearer's pass for the same tid.
 	for _, tid := range r.voided {
@@ -170,6 +171,7 @@ func (r *Room) grant(at int64, c *Claim) Session {
 	s.Free = s.Expires + r.set.Grace.Milliseconds() + clockBound
 	r.tokens.tokens--
 	tid := c.Tid
+	r.observeGrant(tid, &s)
 	r.record(Record{Kind: KindGrant, Tid: &tid, Session: &s})
 	return s
 }

@@ -100,6 +100,10 @@ func (r *Room) Admit(now time.Time, e Entry) (Entered, error) {
 	s.Provisional, s.Expires = !e.Presented, at+delay+life
 	s.Free = max(last.Free, r.slotEnd(s.Expires+clockBound))
 	r.tokens.tokens--
+	if hasSlot {
+		r.observeStay(last) // the new session replaces it
+	}
+	r.observeGrant(e.Tid, &s)
 	r.record(Record{Kind: KindGrant, Tid: &e.Tid, Session: &s})
 	grant := Grant{Session: r.withTurnEnd(at, s), Confirmed: e.Presented}
 	return Entered{Outcome: OutcomeAdmitted, Grant: grant, DelayMs: delay}, nil

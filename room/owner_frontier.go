@@ -29,6 +29,7 @@ type secondStats struct {
 	opened   [groups]uint64
 	frontier [groups]uint64 // at the end of the second; valid if opened is nonzero
 	came     uint64
+	claims   uint64 // like came, but not capped at the number of calls
 }
 
 // pacer holds the estimates that control how fast the frontier advances.
@@ -45,6 +46,9 @@ type pacer struct {
 	backlog backlog
 	stays   stays
 	sales   sales
+
+	reported int64  // Unix second up to which abandoned places have been reported
+	surplus  uint64 // claims that exceeded the calls of the last reported second
 
 	outOfStock bool  // admissions are limited by stock rather than slots
 	outOfSlots int64 // ms when they were last limited by slots
@@ -87,20 +91,29 @@ func (l *pacer) recordClaim(tid Tid, rank uint64) {
 		return
 	}
 	l.shows.add(tid, struct{}{})
+	found := l.calledIn(rank)
+	if found == nil {
+		return
+	}
+	found.claims++
+	if found.came < found.opened[GroupMain]+found.opened[GroupSlow] {
+		found.came++
+		if found.averaged {
+			l.turnout.came++
+		}
+	}
+}
+
+// calledIn returns the earliest recorded second in which the frontier was at or beyond a rank, or nil.
+func (l *pacer) calledIn(rank uint64) (found *secondStats) {
 	g := groupOf(rank)
-	var found *secondStats
 	for i := range l.seconds {
 		s := &l.seconds[i]
 		if s.opened[g] > 0 && s.frontier[g] >= rank && (found == nil || s.at < found.at) {
 			found = s
 		}
 	}
-	if found != nil && found.came < found.opened[GroupMain]+found.opened[GroupSlow] {
-		found.came++
-		if found.averaged {
-			l.turnout.came++
-		}
-	}
+	return found
 }
 
 // showRate estimates the fraction of called visitors (those whom the frontier has passed) who claim a pass. It uses the
@@ -239,6 +252,9 @@ func (r *Room) advance(at int64, line, slow uint64, reason string) {
 	s.outage = s.outage || r.pacer.traffic.disrupted(at)
 	r.pacer.credit = max(0, r.pacer.credit-float64(line+slow))
 	r.record(Record{Kind: KindFrontier, Frontier: &next, Reason: reason})
+	if r.Observer != nil {
+		r.Observer.Called(line + slow)
+	}
 }
 
 // OpenPlaces advances the main queue's frontier by n places on an operator's request. The rate limit and the free slots

@@ -259,8 +259,8 @@ func (s *State) vacate(tid Tid) {
 	delete(s.Inside, tid)
 }
 
-// purge removes expired sessions, bans and offers.
-func (s *State) purge(now int64) {
+// purge removes expired sessions, bans and offers. It calls ended for each session that it removes.
+func (s *State) purge(now int64, ended func(Session)) {
 	if now < s.nextFree {
 		return
 	}
@@ -268,6 +268,7 @@ func (s *State) purge(now int64) {
 	for tid, in := range s.Inside {
 		if in.Free <= now {
 			s.vacate(tid)
+			ended(in)
 			continue
 		}
 		s.nextFree = min(s.nextFree, in.Free)
@@ -309,7 +310,7 @@ func (s *State) replay(b *Batch) error {
 	if b.Seq != s.Seq+1 {
 		return fmt.Errorf("batch %d follows batch %d: the log has a gap", b.Seq, s.Seq)
 	}
-	s.purge(b.At)
+	s.purge(b.At, func(Session) {})
 	for i := range b.Records {
 		if err := s.apply(&b.Records[i]); err != nil {
 			return fmt.Errorf("batch %d: %w", b.Seq, err)

@@ -181,11 +181,12 @@ func (l *local) serve(ctx context.Context, last *Journal) (*Journal, error) {
 		last.files = nil
 	}
 	l.finishMove(here)
+	metrics.storeErrors.WithLabelValues(l.k.Name) // starts at 0, so that the first error is an increase
 	h := host.New(host.Options{
 		Name: l.k.Name, Settings: config.Settings, Key: host.FrontierKey(l.k.keys.Load()),
 		LogKey: host.LogKey(l.k.keys.Load()),
 		Store:  j, Log: LastingSlog(), Supply: l.supply,
-		Now: OwnersNow,
+		Now: OwnersNow, Observer: visitorMetrics.Observer(l.k.Name),
 		Seconds: func(took time.Duration, err error) {
 			metrics.storeSeconds.WithLabelValues(l.k.Name).Observe(took.Seconds())
 			if err != nil {

@@ -1,9 +1,12 @@
 package line
 
 import (
+	"time"
+
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/promauto"
 
+	"ticketrush/internal/roommetrics"
 	"ticketrush/room"
 )
 
@@ -11,10 +14,12 @@ import (
 // registry, so that counters survive reloads. Label values are only configured room names and constants.
 var Metrics = prometheus.NewRegistry()
 
+var visitorMetrics = roommetrics.New(Metrics)
+
 var metrics = struct {
 	storeErrors, syncErrors, turnsEnded    *prometheus.CounterVec
 	inside, maxActive, waiting, rate, show *prometheus.GaugeVec
-	drawWaits                              *prometheus.GaugeVec
+	drawWaits, ownerReachable              *prometheus.GaugeVec
 	clockBound, siteP99, open              *prometheus.GaugeVec
 	storeSeconds                           *prometheus.HistogramVec
 }{
@@ -24,6 +29,8 @@ var metrics = struct {
 		"Failed syncs with the room's owner. Admission stops while this rises.", "room"),
 	turnsEnded: Counter("ticketrush_room_turns_ended_total",
 		"Places that moved to the end of the queue after their turn expired.", "room"),
+	ownerReachable: gauge("ticketrush_room_owner_reachable",
+		"1 if this edge's last sync with the room's owner succeeded. At 0, the edge admits no visitors.", "room"),
 	clockBound: gauge("ticketrush_room_clock_bound_seconds",
 		"Maximum error of this edge's estimate of the owner's clock, which limits the accuracy of arrival order.", "room"),
 	open: gauge("ticketrush_filter_open", "Places issued in the last ten minutes that are not settled yet.", "room"),
@@ -83,6 +90,25 @@ func (k *Room) updateGauges(d *room.Document) {
 // deleteGauges removes the series that updateGauges has set.
 func (k *Room) deleteGauges() {
 	for _, g := range gauges() {
+		g.DeleteLabelValues(k.Name)
+	}
+}
+
+// updateSyncMetrics exports the result of a sync. The caller holds the lock.
+func (k *Room) updateSyncMetrics(err error, now time.Time) {
+	reachable := 1.0
+	if err != nil {
+		reachable = 0
+	}
+	metrics.ownerReachable.WithLabelValues(k.Name).Set(reachable)
+	metrics.syncErrors.WithLabelValues(k.Name).Add(1 - reachable)
+	metrics.clockBound.WithLabelValues(k.Name).Set(k.edge.Bound(now) / 1000)
+}
+
+// deleteAllGauges removes the gauges of a stopped room, whose last values would otherwise keep an alert firing.
+func (k *Room) deleteAllGauges() {
+	k.deleteGauges()
+	for _, g := range []*prometheus.GaugeVec{metrics.ownerReachable, metrics.clockBound, metrics.siteP99, metrics.open} {
 		g.DeleteLabelValues(k.Name)
 	}
 }

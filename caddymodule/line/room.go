@@ -281,6 +281,7 @@ const syncTimeout = 3 * time.Second
 
 func (k *Room) run(ctx context.Context) {
 	defer close(k.done)
+	defer k.deleteAllGauges()
 	defer k.owners.Wait()
 	defer k.stopCurrentOwner() // after the last sync
 	k.owners.Go(func() { k.events.run(ctx) })
@@ -387,9 +388,8 @@ func (k *Room) rankLobby() {
 
 // recordSyncResult updates the sync metrics, and logs the start and end of an owner's outage.
 func (k *Room) recordSyncResult(err error, now time.Time) {
-	metrics.clockBound.WithLabelValues(k.Name).Set(k.edge.Bound(now) / 1000)
+	k.updateSyncMetrics(err, now)
 	if err != nil {
-		metrics.syncErrors.WithLabelValues(k.Name).Inc()
 		// ErrNotReady is normal while the owner starts.
 		if !k.outageLogged && (k.edge.Ready() || !errors.Is(err, host.ErrNotReady)) {
 			k.log.Error("the room's owner is unreachable; admission has stopped",

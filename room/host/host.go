@@ -35,6 +35,8 @@ type Options struct {
 	Suspended func() bool
 	// Seconds is called with the duration and error of each attempt to store a batch. It may be nil.
 	Seconds func(took time.Duration, err error)
+	// Observer receives the room's visitor statistics. It may be nil.
+	Observer room.Observer
 }
 
 // Host is the owner of one room. Create it with New, and call Run in its own goroutine.
@@ -223,6 +225,7 @@ func (h *Host) recover(ctx context.Context) error {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	r.Suspend(h.suspended())
+	r.Observer = h.opt.Observer
 	h.room, h.stored, h.failed = r, first.Seq, nil
 	h.markLogStored()
 	if h.opt.Settings != set {

@@ -44,7 +44,15 @@ func newMetrics(reg prometheus.Registerer, n *Node) *metrics {
 			}
 			return 0
 		})
-	return &metrics{
+	auto.NewGaugeFunc(prometheus.GaugeOpts{Namespace: "stockd", Name: "ledger_reachable",
+		Help: "1 while the ledger confirms this node's session. At 0, the node grants no holds."},
+		func() float64 {
+			if n.Promising() {
+				return 1
+			}
+			return 0
+		})
+	m := &metrics{
 		flush: histogram("flush_seconds", "Duration of a flush, measured at the node.", latencyBuckets),
 		batch: histogram("flush_operations", "Operations per flush.", []float64{1, 2, 4, 8, 16, 32, 64, 128}),
 		renewal: histogram("session_renewal_seconds",
@@ -69,6 +77,10 @@ func newMetrics(reg prometheus.Registerer, n *Node) *metrics {
 		gathered: counter("area_gatherings_total",
 			"Consolidations of an area's free units into its primary segment, for holds that no single segment could satisfy."),
 	}
+	for _, kind := range []string{"constraint", "load", "panic", "reset", "silent-witness"} {
+		m.alarms.WithLabelValues(kind) // starts at 0, so that the first alarm is an increase
+	}
+	return m
 }
 
 func resultOf(answer stock.Answer, err error) string {

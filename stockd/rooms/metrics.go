@@ -3,12 +3,15 @@ package rooms
 import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/promauto"
+
+	"ticketrush/internal/roommetrics"
 )
 
 // metrics holds the Prometheus metrics of this node's rooms. Label values are fixed, except for room names, which
 // operators choose.
 type metrics struct {
-	rooms *Rooms
+	rooms    *Rooms
+	visitors *roommetrics.Metrics
 
 	syncs, calls, restarts, storeErrors *prometheus.CounterVec
 	store                               *prometheus.HistogramVec
@@ -41,7 +44,7 @@ func newMetrics(reg prometheus.Registerer, r *Rooms) *metrics {
 		return auto.NewCounterVec(prometheus.CounterOpts{Name: "ticketrush_room_" + name, Help: help}, labels)
 	}
 	m := &metrics{
-		rooms: r,
+		rooms: r, visitors: roommetrics.New(reg),
 		syncs: counter("syncs_total", "Syncs from edges, by result.", "room", "result"),
 		calls: counter("calls_total", "Calls from edges and operators, excluding syncs, by result.",
 			"room", "call", "result"),
@@ -58,6 +61,12 @@ func newMetrics(reg prometheus.Registerer, r *Rooms) *metrics {
 		reg.MustRegister(m)
 	}
 	return m
+}
+
+// initRoom creates a room's error counters at zero, so that the first error is an increase.
+func (m *metrics) initRoom(name string) {
+	m.restarts.WithLabelValues(name)
+	m.storeErrors.WithLabelValues(name)
 }
 
 func (m *metrics) Describe(to chan<- *prometheus.Desc) {

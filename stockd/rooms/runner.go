@@ -61,6 +61,7 @@ func newRunner(r *Rooms, row ledger.Room, held ownership) (*runner, error) {
 	if err := json.Unmarshal(row.Settings, &t.settings); err != nil {
 		return nil, fmt.Errorf("the settings of room %s in the ledger: %w", row.Name, err)
 	}
+	r.metrics.initRoom(t.name)
 	t.ctx, t.cancel = context.WithCancel(r.ctx)
 	return t, nil
 }
@@ -113,6 +114,7 @@ func (t *runner) runHost() (err error) {
 	h := host.New(host.Options{
 		Name: t.name, Settings: t.settings.WithDefaults(), Key: r.key, LogKey: r.logKey, Log: r.log, Now: r.node.Now,
 		Strain: r.strain, Supply: t.supply.Load, Suspended: func() bool { return r.node.LedgerHalt() != nil },
+		Observer: r.metrics.visitors.Observer(t.name),
 		Store: &store{
 			lanes: r.lanes, db: r.loader, now: r.node.Now,
 			owner: ledger.RoomOwner{Room: t.name, Part: int32(t.part), Session: t.ownership.session, Epoch: t.ownership.epoch},
