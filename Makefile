@@ -61,6 +61,11 @@ test-install: postgres bin/caddy ## Run the installation guide's commands, with 
 test-short: ## Run the fast tests, which need no Postgres, nginx or built programs; PKG selects packages.
 	PKG="$(PKG)" scripts/test.sh -short $(TEST_FLAGS)
 
+.PHONY: test-monitoring
+test-monitoring: postgres build ## Test the alert rules and dashboards with a real Prometheus, during a rush and failures.
+	scripts/need-prometheus.sh
+	PKG=./test/monitoring scripts/test.sh -tags deploy -count=1 $(TEST_FLAGS)
+
 # The first time, building Caddy for it takes up to ten minutes on two busy cores; its tests then take about twenty.
 browser: postgres nginx dokuwiki build ## Test the demo, a third-party site and the proxy recipes in Chromium; BROWSER_FLAGS="-run AnySite" selects tests.
 	chromium=$$(scripts/need-chromium.sh) && axe=$$(scripts/need-axe.sh) && htmx=$$(scripts/need-htmx.sh) && \

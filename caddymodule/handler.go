@@ -41,6 +41,7 @@ func (h *Handler) Provision(ctx caddy.Context) error {
 	}
 	h.admitted, h.roomName, h.admittedVar = metrics.requests.WithLabelValues(h.Room, "admitted"),
 		h.Room, admittedVar(h.Room)
+	metrics.joins.WithLabelValues(h.Room) // starts at 0, so that the first burst is an increase
 	h.log, h.base, h.names = ctx.Logger(), "/.wr/v1/"+h.Room, newCookieNames(h.Room, h.CookieDomain)
 	h.Return = cmp.Or(h.Return, h.firstProtectedPath())
 	if len(h.Protect) == 0 {
