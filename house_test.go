@@ -83,6 +83,7 @@ var allowed = map[string][]string{
 	"internal/pgtest": {"ledger/pgdev", "test/freeport"},
 
 	"internal/testkit":            {"ledger/pgdev"},
+	"internal/testkit/edgetest":   {"caddymodule/program", "internal/testkit", "test/freeport"},
 	"internal/testkit/ledgertest": {"internal/testkit", "ledger", "ledger/pgdev"},
 	"internal/testkit/nodetest":   {"client/transit", "internal/testkit", "pass", "stockd/node", "stockd/rooms"},
 
@@ -163,7 +164,9 @@ var allowed = map[string][]string{
 		"stockd/ticket/paper"},
 	"stockd/ticket/calendar": {},
 	"stockd/demo/mailbox":    {},
-	"stockd/rush":            {"client/shop"},
+	"stockd/rush":            {"client/shop", "internal/loadreport", "internal/waitpage"},
+	"internal/loadreport":    {},
+	"internal/waitpage":      {"client/shop"},
 	"stockd/demo": {"ledger", "ledger/pgdev", "charts", "stockd/rush", "stockd/web/site", "pass", "client",
 		"client/shop", "stockd/demo/mailbox"},
 	"test/chaos": {"stockd/demo", "stockd/stock", "stockd/chart", "ledger", "ledger/reconcile", "client/shop",

@@ -2,7 +2,7 @@
 // shop's pages: it queues, loads the map, holds seats, pays and loads its tickets. Some abandon their seats, and some
 // compete for the same ones. Afterwards the rush compares what the API acknowledged with the final state.
 //
-// waiting_page.go, shop_pages.go and order_page.go mirror the pages' scripts, and must change with them.
+// Package waitpage, shop_pages.go and order_page.go mirror the pages' scripts, and must change with them.
 // TestRushFanSendsTheRequestsOfABrowser in test/browser compares a fan with Chromium.
 //
 //	Run ─► fans (one goroutine each) ─► tally: counts, samples, one row per second

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"ticketrush/client/shop"
+	"ticketrush/internal/waitpage"
 )
 
 // fan is one simulated buyer.
@@ -21,7 +22,7 @@ type fan struct {
 
 	// State of the current visit.
 	tab  *tab
-	key  deviceKey
+	key  waitpage.DeviceKey
 	cost shop.Cost
 }
 
@@ -57,7 +58,7 @@ func (f *fan) run(ctx context.Context) {
 // without tickets closes the tab, and the slot stays taken until the pass expires.
 func (f *fan) visit(ctx context.Context) outcome {
 	w := f.world
-	f.tab, f.key, f.cost = &tab{browser: w.newBrowser(f.network())}, newDeviceKey(), shop.Cost{}
+	f.tab, f.key, f.cost = &tab{browser: w.newBrowser(f.network())}, waitpage.NewDeviceKey(), shop.Cost{}
 	defer func() {
 		f.tab.closePage()
 		f.tab = nil // free the cache between visits

@@ -3,15 +3,16 @@ package rush
 import (
 	_ "embed"
 	"fmt"
-	"html/template"
 	"io"
 	"time"
+
+	"ticketrush/internal/loadreport"
 )
 
 //go:embed report.html
 var reportHTML string
 
-var reportTemplate = template.Must(template.New("report").Funcs(template.FuncMap{"n": formatInt}).Parse(reportHTML))
+var reportTemplate = loadreport.MustParse(reportHTML)
 
 // reportData is the input of the report template.
 type reportData struct {
@@ -20,7 +21,7 @@ type reportData struct {
 	Oversum int
 	Lostsum int
 	Facts   [][2]string
-	Charts  []chart
+	Charts  []loadreport.Chart
 }
 
 // WriteReport writes the summary and its charts as a self-contained HTML page.
@@ -55,30 +56,30 @@ func (s *Summary) StartedText() string { return s.Started.UTC().Format(time.RFC1
 func (s *Summary) TookText() string { return round(s.Took).String() }
 
 // charts builds the report's charts from the per-second rows.
-func (s *Summary) charts() []chart {
-	column := func(name, class string, f func(Row) int) series {
-		line := series{Name: name, Class: class}
+func (s *Summary) charts() []loadreport.Chart {
+	column := func(name, class string, f func(Row) int) loadreport.Series {
+		line := loadreport.Series{Name: name, Class: class}
 		for _, r := range s.Rows {
-			line.values = append(line.values, float64(f(r)))
+			line.Values = append(line.Values, float64(f(r)))
 		}
 		return line
 	}
 	sold := 0
-	list := []chart{
-		newChart("Through the doors", "people per second",
+	list := []loadreport.Chart{
+		loadreport.NewChart("Through the doors", "people per second",
 			column("arrivals", "a", func(r Row) int { return r.Arrivals }),
 			column("admitted", "b", func(r Row) int { return r.Admitted })),
-		newChart("In line and inside", "people",
+		loadreport.NewChart("In line and inside", "people",
 			column("waiting", "a", func(r Row) int { return r.Waiting }),
 			column("inside", "b", func(r Row) int { return r.Inside })),
-		newChart("Holds and sales", "per second",
+		loadreport.NewChart("Holds and sales", "per second",
 			column("holds", "a", func(r Row) int { return r.Holds }),
 			column("tickets paid", "b", func(r Row) int { return r.Sold })),
-		newChart("Tickets", "places",
+		loadreport.NewChart("Tickets", "places",
 			column("paid so far", "b", func(r Row) int { sold += r.Sold; return sold }),
 			column("held now", "a", func(r Row) int { return max(0, r.Held) }),
 			column("free now", "c", func(r Row) int { return max(0, r.Free) })),
-		newChart("Refusals and faults", "per second",
+		loadreport.NewChart("Refusals and faults", "per second",
 			column("refusals", "a", func(r Row) int { return r.Refusals }),
 			column("faults", "d", func(r Row) int { return r.Errors })),
 	}

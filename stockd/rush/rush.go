@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"ticketrush/client/shop"
+	"ticketrush/internal/waitpage"
 )
 
 // ErrConfig is wrapped by the error that Run returns for an invalid configuration, before it sends any request.
@@ -115,8 +116,8 @@ func (w *world) findShop(ctx context.Context) bool {
 	var page []byte
 	probe := shop.New(shop.Options{URL: w.config.URL, Transport: w.observerTransport})
 	_, _, err := probe.Do(ctx, shop.Call{Method: http.MethodGet, Path: "/", Into: &page})
-	d := parseDocument(page)
-	return err == nil && d.event != "" && (d.event == w.event.Slug || d.event == w.event.ID) && d.room == w.room
+	d := waitpage.ParseDocument(page)
+	return err == nil && d.Event != "" && (d.Event == w.event.Slug || d.Event == w.event.ID) && d.Room == w.room
 }
 
 // runFans runs the fans and bots until the event sells out, all have finished, or the deadline passes.

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"ticketrush/client/shop"
+	"ticketrush/internal/waitpage"
 )
 
 // shopPath is the page with the seat map, behind the waiting room.
@@ -25,10 +26,10 @@ const (
 
 // open loads a page of the shop. If the deployment does not serve the shop, it opens a blank page, so that only the
 // scripts' requests are sent.
-func (f *fan) open(ctx context.Context, path string) (document, error) {
+func (f *fan) open(ctx context.Context, path string) (waitpage.Document, error) {
 	if !f.world.hasShop {
 		f.tab.blank(ctx)
-		return document{}, nil
+		return waitpage.Document{}, nil
 	}
 	return f.tab.navigate(ctx, path)
 }
@@ -64,13 +65,13 @@ func (f *fan) passWaitingRoom(ctx context.Context) error {
 	for first := true; ; first = false {
 		d, err := f.open(ctx, shopPath)
 		joinsDirectly := first && !f.world.hasShop && f.world.room != ""
-		if err != nil || d.waiting == nil && !joinsDirectly {
+		if err != nil || d.Waiting == nil && !joinsDirectly {
 			return err
 		}
 		if err := (&waitingPage{fan: f, document: d}).run(ctx); err != nil {
 			return err
 		}
-		if err := shop.Sleep(ctx, enterDelay); err != nil {
+		if err := shop.Sleep(ctx, waitpage.EnterDelay); err != nil {
 			return err
 		}
 	}

@@ -1,59 +1,14 @@
 package rush
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"net/http"
-	"strings"
 	"sync"
 
-	"golang.org/x/net/html"
-
 	"ticketrush/client/shop"
+	"ticketrush/internal/waitpage"
 )
-
-// document holds the parts of an HTML page that a fan uses.
-type document struct {
-	files       []string // paths of style sheets, scripts and images
-	event, room string   // data attributes of a shop page
-	waiting     []byte   // the JSON settings of the waiting page; nil for other pages
-}
-
-// parseDocument parses an HTML page. Like a browser with JavaScript, it skips the content of noscript elements.
-func parseDocument(body []byte) (d document) {
-	for z := html.NewTokenizer(bytes.NewReader(body)); ; {
-		kind := z.Next()
-		if kind == html.ErrorToken {
-			return d
-		}
-		if kind != html.StartTagToken && kind != html.SelfClosingTagToken {
-			continue
-		}
-		name, more := z.TagName()
-		tag := string(name)
-		if tag != "link" && tag != "script" && tag != "img" && tag != "body" {
-			continue
-		}
-		attributes := map[string]string{}
-		for more {
-			var key, value []byte
-			key, value, more = z.TagAttr()
-			attributes[string(key)] = string(value)
-		}
-		file := attributes["href"] + attributes["src"]
-		switch {
-		case tag == "body":
-			d.event, d.room = attributes["data-event"], attributes["data-room"]
-		case attributes["id"] == "wr-room":
-			z.Next()
-			d.waiting = bytes.Clone(z.Text())
-		case attributes["as"] == "fetch": // a preload; the script's own request covers it
-		case strings.HasPrefix(file, "/") && !strings.HasPrefix(file, "//"):
-			d.files = append(d.files, file)
-		}
-	}
-}
 
 // tab is a browser tab. Leaving a page cancels its timers and its stream.
 type tab struct {
@@ -92,25 +47,26 @@ func navigation(method, path string) request {
 }
 
 // navigate loads a page, following redirects, and then its uncached assets.
-func (t *tab) navigate(ctx context.Context, path string) (document, error) {
+func (t *tab) navigate(ctx context.Context, path string) (waitpage.Document, error) {
 	t.blank(ctx)
 	for range redirectsMax {
 		res, err := t.fetchWithRetries(ctx, navigation(http.MethodGet, path))
 		if err != nil {
-			return document{}, err
+			return waitpage.Document{}, err
 		}
 		if path = res.header.Get("Location"); path != "" {
 			continue
 		}
-		d := parseDocument(res.body)
-		for _, file := range d.files {
+		d := waitpage.ParseDocument(res.body)
+		for _, file := range d.Files {
 			if err := t.loadFile(ctx, file); err != nil {
 				return d, err
 			}
 		}
 		return d, nil
 	}
-	return document{}, &shop.Problem{Type: "redirect-loop", Status: http.StatusSeeOther, Title: "too many redirects"}
+	return waitpage.Document{}, &shop.Problem{Type: "redirect-loop", Status: http.StatusSeeOther,
+		Title: "too many redirects"}
 }
 
 func (b *browser) loadFile(ctx context.Context, path string) error {

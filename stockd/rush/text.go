@@ -3,9 +3,10 @@ package rush
 import (
 	"fmt"
 	"io"
-	"strconv"
 	"strings"
 	"time"
+
+	"ticketrush/internal/loadreport"
 )
 
 // WriteText writes the summary as text. `oversold N` and `lost N` are on lines of their own, for scripts to match.
@@ -66,28 +67,9 @@ func (s Spread) String() string {
 	return fmt.Sprintf("p50 %s  p95 %s  p99 %s  max %s", round(s.P50), round(s.P95), round(s.P99), round(s.Max))
 }
 
-// round rounds a duration to about three significant digits.
-func round(d time.Duration) time.Duration {
-	switch {
-	case d >= 10*time.Second:
-		return d.Round(100 * time.Millisecond)
-	case d >= 100*time.Millisecond:
-		return d.Round(time.Millisecond)
-	}
-	return d.Round(10 * time.Microsecond)
-}
+func round(d time.Duration) time.Duration { return loadreport.Round(d) }
 
-// formatInt formats n with thousands separators.
-func formatInt(n int) string {
-	if n < 0 {
-		return "-" + formatInt(-n)
-	}
-	text := strconv.Itoa(n)
-	for i := len(text) - 3; i > 0; i -= 3 {
-		text = text[:i] + "," + text[i:]
-	}
-	return text
-}
+func formatInt(n int) string { return loadreport.FormatInt(n) }
 
 func orNone(list []Count) string {
 	if len(list) == 0 {

@@ -1,4 +1,4 @@
-package rush
+package waitpage
 
 import (
 	"encoding/json"
@@ -25,12 +25,12 @@ func TestPollIntervalFollowsTheWait(t *testing.T) {
 		{"full room, published wait", `"inside":10,"waits":[[[10000,1000]],[]]`, 2000, 10 * time.Second},
 		{"paused", `"rate":10,"state":"paused"`, 200, 10 * time.Second},
 	} {
-		var d frontier
+		var d Frontier
 		if err := json.Unmarshal([]byte("{"+queue+","+c.fields+"}"), &d); err != nil {
 			t.Fatal(err)
 		}
 		if got := new(pace).nextPoll(&d, &place{Rank: c.rank}); got != c.want {
-			t.Errorf("%s: the fan polls after %v, want %v", c.name, got, c.want)
+			t.Errorf("%s: the page polls after %v, want %v", c.name, got, c.want)
 		}
 	}
 }

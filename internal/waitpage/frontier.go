@@ -1,4 +1,4 @@
-package rush
+package waitpage
 
 import (
 	"cmp"
@@ -10,8 +10,8 @@ import (
 
 // This file mirrors the waiting page's line.js, which computes the polling interval.
 
-// frontier is the room's public status document, which the waiting page polls.
-type frontier struct {
+// Frontier is the room's public status document, which the waiting page polls.
+type Frontier struct {
 	State       string
 	Edition     int
 	Passthrough bool
@@ -22,6 +22,7 @@ type frontier struct {
 	Rate        float64
 	ShowRate    float64 `json:"show_rate"`
 	Inside      int
+	Waiting     int
 	MaxActive   int `json:"max_active"`
 	Frontier    struct{ Main, Slow rank }
 	Histogram   histogram
@@ -32,6 +33,16 @@ type frontier struct {
 		SoldOut bool `json:"sold_out"`
 	}
 	Draw struct{ Sealed struct{ Count int } }
+}
+
+// DecodeFrontier decodes a response of the frontier endpoint. Pages do not modify the result, so they may share it.
+func DecodeFrontier(res Response) (*Frontier, error) {
+	d := new(Frontier)
+	if err := res.decode(d); err != nil {
+		return nil, err
+	}
+	d.Passthrough = d.Passthrough || res.Header.Get("Wr-Local-Passthrough") == "true"
+	return d, nil
 }
 
 // rank is a queue rank. It decodes from a JSON number or string.
@@ -49,7 +60,6 @@ func (r *rank) UnmarshalJSON(text []byte) error {
 
 // place is the room's response to a join or a claim.
 type place struct {
-	Tid        string
 	Rank       rank
 	Class      int
 	State      string
@@ -57,10 +67,13 @@ type place struct {
 	WaitS      float64 `json:"wait_s"`
 	NextPollMs int64   `json:"next_poll_ms"`
 	InDraw     bool    `json:"in_draw"`
+	ExpiresInS int64   `json:"expires_in_s"` // of the pass
 	Challenge  string
-	Frontier   *frontier // a summary that replaces the first poll
+	Frontier   *Frontier // a summary that replaces the first poll
 	Settle     *struct { // the bot filter's requirement; nil once the place is confirmed
 		WaitS  int64 `json:"wait_s"`
+		DelayS int64 `json:"delay_s"`
+		LobbyS int64 `json:"lobby_s"`
 		Work   json.RawMessage
 		SignIn string `json:"sign_in"`
 	}
@@ -95,14 +108,14 @@ func (h histogram) countUpTo(r rank) int {
 }
 
 // limit returns the highest rank that may currently enter from p's queue, which is the main queue or the slow lane.
-func (d *frontier) limit(p *place) rank {
+func (d *Frontier) limit(p *place) rank {
 	if p.Class == classSlow {
 		return d.Frontier.Slow
 	}
 	return d.Frontier.Main
 }
 
-func (d *frontier) ahead(p *place) int {
+func (d *Frontier) ahead(p *place) int {
 	if len(d.Histogram) == 0 || p.Rank == 0 {
 		return max(0, p.Position-1)
 	}
@@ -115,7 +128,7 @@ func (d *frontier) ahead(p *place) int {
 }
 
 // estimate returns the room's published wait for a place, in seconds, or 0 if it is unknown.
-func (d *frontier) estimate(p *place) float64 {
+func (d *Frontier) estimate(p *place) float64 {
 	lane := 0
 	if p.Class == classSlow {
 		lane = 1
@@ -133,10 +146,10 @@ func (d *frontier) estimate(p *place) float64 {
 	return 0
 }
 
-func (d *frontier) full() bool { return d.MaxActive > 0 && d.Inside >= d.MaxActive }
+func (d *Frontier) full() bool { return d.MaxActive > 0 && d.Inside >= d.MaxActive }
 
 // pollInterval returns the polling interval for an expected wait in seconds. Pass +Inf for an unknown wait.
-func (d *frontier) pollInterval(wait float64) time.Duration {
+func (d *Frontier) pollInterval(wait float64) time.Duration {
 	if len(d.Poll) == 0 {
 		return 10 * time.Second
 	}
@@ -160,7 +173,7 @@ type paceSample struct {
 	called int
 }
 
-func (s *pace) add(d *frontier, p *place) {
+func (s *pace) add(d *Frontier, p *place) {
 	next := paceSample{d.AsOfMs, d.Histogram.countUpTo(d.limit(p))}
 	if n := len(*s); n > 0 && (next.atMs <= (*s)[n-1].atMs || next.called < (*s)[n-1].called) {
 		return
@@ -173,7 +186,7 @@ func (s *pace) add(d *frontier, p *place) {
 
 // speed returns the queue's speed in places per second, or 0 if it is unknown. It uses the room's rate until the
 // samples span 20 seconds.
-func (s *pace) speed(d *frontier, p *place) float64 {
+func (s *pace) speed(d *Frontier, p *place) float64 {
 	rate := d.Rate / cmp.Or(d.ShowRate, 1)
 	if d.full() {
 		rate = 0
@@ -192,7 +205,7 @@ func (s *pace) speed(d *frontier, p *place) float64 {
 }
 
 // nextPoll returns the interval until the page polls again, before jitter.
-func (s *pace) nextPoll(d *frontier, p *place) time.Duration {
+func (s *pace) nextPoll(d *Frontier, p *place) time.Duration {
 	ahead, wait := d.ahead(p), math.Inf(1)
 	speed := s.speed(d, p)
 	if estimate := d.estimate(p); estimate > 0 {
