@@ -3,6 +3,7 @@ package rush
 import (
 	"context"
 	"fmt"
+	"net/http"
 	"slices"
 	"sync"
 	"time"
@@ -48,28 +49,58 @@ func (s *Summary) checkOrders(ctx context.Context, w *world, ops *shop.Client, s
 	}
 	close(next)
 	workers.Wait()
-	s.After = s.awaitAvailability(ctx, w, ops)
-	s.SeatsSold = s.After.Sold - s.Before.Sold
 	s.SeatsPaid, s.TicketsIssued, s.Unsettled = audit.paid, len(audit.tickets), audit.unsettled
 	s.Oversold, s.Lost = audit.duplicates, audit.lost
+	s.After = s.awaitAvailability(ctx, w, ops)
+	s.SeatsSold = s.After.Sold - s.Before.Sold
 }
 
-// awaitAvailability polls the availability until it is current and shows no held seats, for at most Config.settle.
-// Polling is needed because cached responses can be several seconds old.
+// awaitAvailability polls the availability until it shows no held seats and at least the paid ones as sold, for at most
+// Config.settle. A node's counts can be seconds late without being marked stale, if it has missed an owner's report.
 func (s *Summary) awaitAvailability(ctx context.Context, w *world, v *shop.Client) (a shop.Availability) {
 	until := time.Now().Add(w.config.settle)
 	for {
-		got, err := v.Availability(ctx, w.config.Event)
+		got, err := w.readCurrentCounts(ctx, v)
 		if err == nil {
 			a = got
-			if !a.Stale && a.Held == 0 {
+			if !a.Stale && a.Held == 0 && a.Sold-s.Before.Sold >= s.SeatsPaid {
 				return a
 			}
 		}
-		if time.Now().After(until) || shop.Sleep(ctx, time.Second) != nil {
+		if time.Now().After(until) || ctx.Err() != nil {
 			return a
 		}
 	}
+}
+
+// countsLag is how long a sale normally takes to appear in a node's counts. Nodes reuse a response for 200 ms.
+const countsLag = 500 * time.Millisecond
+
+// readCurrentCounts returns an availability that includes the sales made before the call. The verdict must not use the
+// fans' URL: the edge's stock_counts caches it, so it could hide an oversell or miss the last purchases.
+func (w *world) readCurrentCounts(ctx context.Context, v *shop.Client) (shop.Availability, error) {
+	if err := shop.Sleep(ctx, countsLag); err != nil {
+		return shop.Availability{}, err
+	}
+	var doc struct {
+		Stale    bool
+		Totals   shop.Availability
+		Segments []struct {
+			Section string
+			Area    bool
+			Free    int
+		}
+	}
+	// seats=0 is the default, but the edge forwards a request that spells it out, and the response is marked no-cache.
+	_, _, err := v.Do(ctx, shop.Call{Method: http.MethodGet, Path: w.eventPath("/availability?seats=0"), Into: &doc})
+	a := doc.Totals
+	a.Stale, a.AreaFree = doc.Stale, map[string]int{}
+	for _, segment := range doc.Segments {
+		if segment.Area {
+			a.AreaFree[segment.Section] += segment.Free
+		}
+	}
+	return a, err
 }
 
 // finalOrder is the state of an order after the load test.

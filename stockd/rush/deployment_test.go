@@ -86,6 +86,7 @@ func newShop(t *testing.T, seats int, faults ...string) (*fakeShop, string) {
 			s.mu.Lock()
 			status, body := h(r)
 			s.mu.Unlock()
+			w.Header().Set("Content-Type", "application/json")
 			if status >= 400 {
 				w.Header().Set("Content-Type", "application/problem+json")
 			}
@@ -177,6 +178,12 @@ func (s *fakeShop) availability(*http.Request) (int, any) {
 		} else {
 			held++
 		}
+	}
+	if s.faults["sell beyond capacity"] && sold > 0 {
+		sold += s.seats
+	}
+	if s.faults["count no sales"] {
+		sold = 0
 	}
 	return 200, map[string]any{"seats": map[string][]byte{"1": states},
 		"totals": map[string]int{"Capacity": s.seats, "Free": s.seats - held - sold, "Held": held, "Sold": sold}}

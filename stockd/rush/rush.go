@@ -105,6 +105,9 @@ func (w *world) prepare(ctx context.Context, v *shop.Client) (shop.Availability,
 	w.selectHotSeats(m)
 	w.hasShop = w.findShop(ctx)
 	a, err := w.readStock(ctx, v)
+	if err == nil {
+		a, err = w.readCurrentCounts(ctx, v)
+	}
 	if err != nil {
 		return a, unreachable("read the availability", err)
 	}
