@@ -179,6 +179,7 @@ var allowed = map[string][]string{
 	"internal/doctest":           {},
 	"stockd/internal/verifydraw": {"room/draw", "room/openlog", "stockd/command/failure", "stockd/textfile"},
 	"stockd/internal/setup":      {"pass", "stockd/command/failure", "stockd/textfile"},
+	"stockd/internal/rehearse":   {"client/shop", "internal/loadreport", "internal/waitpage", "stockd/command/failure"},
 	"stockd/internal/recovery": {"ledger", "ledger/db", "ledger/money", "stockd/command/failure", "stockd/order",
 		"stockd/textfile"},
 	"stockd/config": {"stockd/command/failure", "stockd/textfile", "pass/account", "stockd/order",

@@ -46,6 +46,8 @@ type commands struct {
 	Room   roomCommand   `cmd:"" group:"rooms" help:"Manage organisers' access to waiting rooms."`
 	Verify verifyCommand `cmd:"" group:"rooms" name:"verify-draw" help:"Verify a waiting room's draw from its published data."`
 
+	Rehearse rehearseCommand `cmd:"" group:"rooms" help:"Send simulated visitors through a waiting room to your site, and write a report."`
+
 	Order orderCommand `cmd:"" group:"support" help:"Find, correct and resend orders."`
 	Mail  mailCommand  `cmd:"" group:"support" help:"Test mail delivery, customise templates and inspect the mail queue."`
 	Erase eraseCommand `cmd:"" group:"support" help:"Erase a buyer's personal data from the ledger."`

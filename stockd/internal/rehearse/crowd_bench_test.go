@@ -1,0 +1,54 @@
+package rehearse
+
+import (
+	"encoding/json"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"syscall"
+	"testing"
+	"time"
+
+	"ticketrush/internal/testkit"
+)
+
+// BenchmarkLargeCrowd runs stockd against an edge in front of nginx, until 100,000 visitors have waited for over a
+// minute. It takes 200 s. Linux reports the peak resident memory in kB.
+func BenchmarkLargeCrowd(b *testing.B) {
+	const waitingMin, residentMax = 100_000, 1e9
+	stockd := testkit.Stockd(b)
+	site, _ := startNginx(b)
+	edge := startRoom(b, "rate 5\nmax_active 1000", site)
+	dir := b.TempDir()
+	crowd := exec.CommandContext(b.Context(), stockd, "rehearse", "--visitors=102000", "--arrive=2m", "--duration=200s",
+		"--max-rate=10000", "--report", filepath.Join(dir, "report.html"), edge.URL+"/buy/", edge.URL+"/buy/cart")
+	crowd.Stdout, crowd.Stderr = os.Stdout, os.Stderr
+	exited := make(chan error, 1)
+	go func() { exited <- crowd.Run() }()
+	waiting := 0
+	for running := true; running; {
+		select {
+		case err := <-exited:
+			if running = false; err != nil {
+				b.Fatal(err)
+			}
+		case <-time.After(time.Second):
+			waiting = max(waiting, readRoom(b, edge).Waiting)
+		}
+	}
+	var report Report
+	data, _ := os.ReadFile(filepath.Join(dir, "report.json"))
+	if err := json.Unmarshal(data, &report); err != nil {
+		b.Fatal(err)
+	}
+	usage := crowd.ProcessState.SysUsage().(*syscall.Rusage)
+	resident := float64(usage.Maxrss) * 1024
+	b.ReportMetric(resident/1e6, "peak-MB")
+	b.ReportMetric(float64(waiting), "waiting-at-edge")
+	b.ReportMetric(float64(usage.Utime.Nano()+usage.Stime.Nano())/1e3/float64(report.Totals.Requests), "cpu-µs/request")
+	if waiting < waitingMin || report.Totals.PeakWaiting < waitingMin || resident > residentMax ||
+		report.End != endDuration {
+		b.Errorf("%d waited at the edge and %d in the generator, in %.0f MB; end: %s", waiting,
+			report.Totals.PeakWaiting, resident/1e6, report.End)
+	}
+}
