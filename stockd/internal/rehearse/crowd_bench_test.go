@@ -12,15 +12,15 @@ import (
 	"ticketrush/internal/testkit"
 )
 
-// BenchmarkLargeCrowd runs stockd against an edge in front of nginx, until 100,000 visitors have waited for over a
-// minute. It takes 200 s. Linux reports the peak resident memory in kB.
+// BenchmarkLargeCrowd runs stockd against an edge in front of nginx, with over 100,000 visitors waiting at once. It
+// takes four minutes. Linux reports the peak resident memory in kB.
 func BenchmarkLargeCrowd(b *testing.B) {
 	const waitingMin, residentMax = 100_000, 1e9
 	stockd := testkit.Stockd(b)
 	site, _ := startNginx(b)
 	edge := startRoom(b, "rate 5\nmax_active 1000", site)
 	dir := b.TempDir()
-	crowd := exec.CommandContext(b.Context(), stockd, "rehearse", "--visitors=102000", "--arrive=2m", "--duration=200s",
+	crowd := exec.CommandContext(b.Context(), stockd, "rehearse", "--visitors=102000", "--arrive=1m", "--duration=230s",
 		"--max-rate=10000", "--report", filepath.Join(dir, "report.html"), edge.URL+"/buy/", edge.URL+"/buy/cart")
 	crowd.Stdout, crowd.Stderr = os.Stdout, os.Stderr
 	exited := make(chan error, 1)

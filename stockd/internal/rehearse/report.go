@@ -175,7 +175,7 @@ func (r *Report) explainLag() string {
 		cause = fmt.Sprintf("It was at its request limit for %.1f s: raise --max-rate.", g.RateLimitedS)
 	default:
 		cause = fmt.Sprintf("Its connections were busy for %.1f s, with slow responses or pending claims: raise "+
-			"--connections.", g.ConnectionsBusyS)
+			"--connections, unless the edge or the site is overloaded.", g.ConnectionsBusyS)
 	}
 	return fmt.Sprintf("The load generator fell behind: %s of %s steps started more than %v late, by up to %s. The load "+
 		"was lower than planned, and the latencies and waits include this delay. %s",
