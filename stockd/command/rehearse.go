@@ -2,7 +2,6 @@ package command
 
 import (
 	"context"
-
 	"ticketrush/stockd/internal/rehearse"
 )
 
