@@ -12,6 +12,7 @@ type healthDoc struct {
 	Status  string   `json:"status"`
 	Node    string   `json:"node,omitempty"`
 	Reasons []string `json:"reasons,omitempty"`
+	Warning string   `json:"warning,omitempty"`
 }
 
 func (s *server) getHealth(w http.ResponseWriter, _ *http.Request) error {
@@ -21,7 +22,11 @@ func (s *server) getHealth(w http.ResponseWriter, _ *http.Request) error {
 func (s *server) getReady(w http.ResponseWriter, _ *http.Request) error {
 	reasons := s.Node.Ready()
 	if len(reasons) == 0 {
-		return rest.WriteJSON(w, http.StatusOK, healthDoc{Status: "ok", Node: s.Node.ID()})
+		ready := healthDoc{Status: "ok", Node: s.Node.ID()}
+		if n, ok := s.Node.(interface{ JoinWarning() string }); ok {
+			ready.Warning = n.JoinWarning()
+		}
+		return rest.WriteJSON(w, http.StatusOK, ready)
 	}
 	w.Header().Set("Retry-After", "1")
 	return rest.WriteJSON(w, http.StatusServiceUnavailable,

@@ -3908,6 +3908,7 @@ components:
         status: {type: string, enum: [ok, not_ready]}
         node: {type: string}
         reasons: {type: array, items: {type: string}}
+        warning: {type: string, description: Set by `/readyz` if the node is ready although no gossip seed answers.}
 
     ProblemType:
       type: string

@@ -76,6 +76,7 @@ type Cluster struct {
 	gone     map[string]int64 // node ID → start time of the process that left, Unix ms; guarded by seenMu
 	changed  chan struct{}
 	members  atomic.Pointer[[]Member]
+	seeds    seedState
 	stop     chan struct{}
 	stopOnce sync.Once
 	done     sync.WaitGroup
@@ -150,6 +151,7 @@ func Start(cfg Config) (*Cluster, error) {
 			memberlist.MetaMaxSize)
 	}
 	c.setMeta(false)
+	c.seeds.retry = make(chan struct{}, 1)
 	c.members.Store(&[]Member{})
 	settings, err := c.memberlistConfig()
 	if err != nil {
@@ -292,38 +294,10 @@ func (c *Cluster) updateMembers() {
 	})
 	members = slices.CompactFunc(members, func(a, b Member) bool { return a.ID == b.ID })
 	c.members.Store(&members)
+	c.retrySeeds()
 	select {
 	case c.changed <- struct{}{}:
 	default:
-	}
-}
-
-// rejoinLoop periodically joins missing seeds, because memberlist does not heal a long network partition by itself.
-func (c *Cluster) rejoinLoop() {
-	tick := time.NewTicker(c.cfg.RejoinEvery)
-	defer tick.Stop()
-	for {
-		select {
-		case <-c.stop:
-			return
-		case <-tick.C:
-			c.rejoin()
-		}
-	}
-}
-
-func (c *Cluster) rejoin() {
-	var missing []string
-	for _, seed := range c.cfg.Join {
-		if seed != c.cfg.Bind && !slices.ContainsFunc(c.Members(), func(m Member) bool { return m.Gossip == seed }) {
-			missing = append(missing, seed)
-		}
-	}
-	if len(missing) == 0 {
-		return
-	}
-	if n, err := c.list.Join(missing); n == 0 {
-		c.cfg.Log.Info("no gossip seed responds", "seeds", missing, "error", err)
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 
 	"ticketrush/client"
 	"ticketrush/ledger"
+	"ticketrush/stockd/cluster"
 	"ticketrush/stockd/owner"
 	"ticketrush/stockd/stock"
 )
@@ -67,7 +68,7 @@ const readyTimeout = 30 * time.Second
 
 // Ready returns the reasons why this node should not receive traffic, or nil if it is ready. A node is not ready while
 // it is stopping, while its session is unconfirmed, or before it first acquires its share of partitions. A rolling
-// restart waits for readiness.
+// restart waits for readiness. A node that reaches no gossip seed and serves no partition remains not ready.
 func (n *Node) Ready() []string {
 	if n.stopping.Load() {
 		return []string{"the node is stopping"}
@@ -83,12 +84,35 @@ func (n *Node) Ready() []string {
 	if s.Balanced() {
 		n.balanced.Store(true)
 	}
-	if s.Promising && !n.balanced.Load() && time.Since(n.started) < readyTimeout {
+	if !s.Promising || n.balanced.Load() {
+		return reasons
+	}
+	starting := time.Since(n.started) < readyTimeout
+	if warning := n.JoinWarning(); warning != "" && (starting || s.Serving == 0) {
+		reasons = append(reasons, warning)
+	}
+	if starting {
 		reasons = append(reasons, fmt.Sprintf("partitions are on their way: %d of %d are served, %d are moving",
 			s.Serving, s.Wanted, s.Moving))
 	}
 	return reasons
 }
+
+// JoinWarning returns a message if the node is alone because no gossip seed answers, and otherwise "". That is normal
+// for the first node of a cluster. The message is public, so it contains no addresses.
+func (n *Node) JoinWarning() string {
+	if n.gossip == nil || !n.gossip.Isolated() {
+		return ""
+	}
+	return "no gossip seed answers: start the other nodes, or correct the setting join; the log has the cause"
+}
+
+// Members returns all nodes that gossip reports as alive, including this one and those that cannot own partitions. The
+// node must have started.
+func (n *Node) Members() []cluster.Member { return n.gossip.Members() }
+
+// UnansweredSeeds returns the entries of Config.Join that failed at the last attempt. The node must have started.
+func (n *Node) UnansweredSeeds() []string { return n.gossip.UnansweredSeeds() }
 
 // Freeze suspends or resumes partition rebalancing on this node.
 func (n *Node) Freeze(on bool) { n.post(owner.Freeze{On: on}) }
