@@ -31,6 +31,50 @@ func (q *Queries) ConnectionLimit(ctx context.Context, node string) (ConnectionL
 	return i, err
 }
 
+const LiveNodes = `-- name: LiveNodes :many
+SELECT DISTINCT node, internal_addr FROM ledger.sess WHERE NOT dead AND expires_at > clock_timestamp() ORDER BY 1, 2
+`
+
+type LiveNodesRow struct {
+	Node         string
+	InternalAddr string
+}
+
+func (q *Queries) LiveNodes(ctx context.Context) ([]LiveNodesRow, error) {
+	rows, err := q.db.QueryContext(ctx, LiveNodes)
+	if err != nil {
+		return nil, err
+	}
+	defer rows.Close()
+	items := []LiveNodesRow{}
+	for rows.Next() {
+		var i LiveNodesRow
+		if err := rows.Scan(&i.Node, &i.InternalAddr); err != nil {
+			return nil, err
+		}
+		items = append(items, i)
+	}
+	if err := rows.Close(); err != nil {
+		return nil, err
+	}
+	if err := rows.Err(); err != nil {
+		return nil, err
+	}
+	return items, nil
+}
+
+const NodeNameTryLock = `-- name: NodeNameTryLock :one
+SELECT pg_try_advisory_lock(hashtext('stockd.start'), hashtext($1::text))::boolean
+`
+
+// The lock belongs to the connection. It is held while a node starts, until its session is open.
+func (q *Queries) NodeNameTryLock(ctx context.Context, node string) (bool, error) {
+	row := q.db.QueryRowContext(ctx, NodeNameTryLock, node)
+	var column_1 bool
+	err := row.Scan(&column_1)
+	return column_1, err
+}
+
 const ReplicationSettings = `-- name: ReplicationSettings :one
 SELECT current_setting('synchronous_commit') AS synchronous_commit,
     current_setting('synchronous_standby_names') AS standby_names
@@ -59,4 +103,24 @@ func (q *Queries) StandbyCount(ctx context.Context) (int64, error) {
 	var count int64
 	err := row.Scan(&count)
 	return count, err
+}
+
+const UserLimits = `-- name: UserLimits :one
+SELECT (SELECT rolconnlimit FROM pg_catalog.pg_roles WHERE rolname = session_user)::int AS user_connections,
+    (SELECT datconnlimit FROM pg_catalog.pg_database WHERE datname = current_database())::int AS database_connections,
+    (SELECT setting FROM pg_catalog.pg_settings WHERE name = 'statement_timeout')::int AS statement_timeout_ms
+`
+
+type UserLimitsRow struct {
+	UserConnections     int32
+	DatabaseConnections int32
+	StatementTimeoutMs  int32
+}
+
+// A connection limit of -1 means none.
+func (q *Queries) UserLimits(ctx context.Context) (UserLimitsRow, error) {
+	row := q.db.QueryRowContext(ctx, UserLimits)
+	var i UserLimitsRow
+	err := row.Scan(&i.UserConnections, &i.DatabaseConnections, &i.StatementTimeoutMs)
+	return i, err
 }

@@ -8,6 +8,7 @@ import (
 
 	"ticketrush/ledger"
 	"ticketrush/stockd/node"
+	"ticketrush/stockd/stock"
 	"ticketrush/stockd/web/admin"
 )
 
@@ -42,12 +43,17 @@ func (s *status) addWarnings(ctx context.Context, out *admin.Status) {
 	}
 }
 
-// addFormat adds an alarm while the ledger has an old format level. A failed query adds none.
+// addFormat adds an alarm while the ledger has an old format level, and one for each node that is too old for the
+// ledger's level. A failed query adds none.
 func (s *status) addFormat(ctx context.Context, out *admin.Status) {
 	ctx, cancel := context.WithTimeout(ctx, warningsTimeout)
 	defer cancel()
 	format, err := s.node.Ledger().Format(ctx)
-	if err != nil || format.Level >= ledger.FormatLevel {
+	if err != nil {
+		return
+	}
+	s.addOutdatedNodes(out, format.Level)
+	if format.Level >= ledger.FormatLevel {
 		return
 	}
 	remedy := "All running nodes support it. Run stockd migrate --finalize once you no longer need to roll back."
@@ -57,6 +63,20 @@ func (s *status) addFormat(ctx context.Context, out *admin.Status) {
 	out.Alarms = append(out.Alarms, admin.Alarm{Level: "warning", Since: s.started, Do: remedy,
 		Text: fmt.Sprintf("The upgrade is not finalized: the ledger has format level %d, and level %d is available.",
 			format.Level, ledger.FormatLevel)})
+}
+
+// addOutdatedNodes lists the nodes to which the ledger denies a session. They are missing from the routing table.
+func (s *status) addOutdatedNodes(out *admin.Status, level int) {
+	for _, m := range s.node.Members() {
+		if m.FormatLevel >= level {
+			continue
+		}
+		out.Nodes = append(out.Nodes, admin.Node{ID: m.ID, Addr: m.API, Alive: true, PartitionsAll: stock.Partitions})
+		out.Alarms = append(out.Alarms, admin.Alarm{Level: "warning", Since: m.Started.UTC(),
+			Text: fmt.Sprintf("Node %s runs an older version and cannot sell: it supports format level %d, and the "+
+				"ledger has level %d.", m.ID, m.FormatLevel, level),
+			Do: "Upgrade stockd on that node, or stop it."})
+	}
 }
 
 // resetShownFor is how long the admin status shows an alarm after a node has reloaded its inventory. That alarm needs

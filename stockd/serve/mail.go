@@ -9,6 +9,9 @@ import (
 	"ticketrush/stockd/mail"
 )
 
+// mailRemedy accompanies the alarm about undelivered mail.
+const mailRemedy = "Run stockd mail status for the reason, and stockd mail test to try the server."
+
 // openOutbox opens the mail outbox. The outbox throttles sending while API write requests are running or queued.
 func openOutbox(ctx context.Context, sender *mail.Sender, perSecond float64, l *ledger.DB,
 	a api.Config) (*mail.Outbox, error) {

@@ -35,7 +35,7 @@ type apiNode struct {
 // run starts the node and serves until ctx is cancelled or a listener fails. It then shuts down in order: it stops the
 // order workers, hands over the partitions while still serving requests, closes the listeners, and closes the ledger.
 func run(ctx context.Context, c config.Config, s config.Secrets, log *slog.Logger, registry *prometheus.Registry,
-	n *node.Node, rooms *waitingRooms, listeners [2]net.Listener) error {
+	n *node.Node, rooms *waitingRooms, listeners [2]net.Listener, unlockName func()) error {
 	ctx, failed := context.WithCancelCause(ctx)
 	defer failed(nil)
 	// All setup that needs the ledger must precede Start. After Start, the ledger is unavailable until the node has
@@ -82,6 +82,7 @@ func run(ctx context.Context, c config.Config, s config.Secrets, log *slog.Logge
 		c.InternalAddr, "gossip", c.GossipAddr)
 	defer log.Info("node stopped", "node", c.Node)
 	var serving sync.WaitGroup
+	serving.Go(func() { awaitSession(ctx, n); unlockName() })
 	serving.Go(func() { settings.Feed.Run(ctx) })
 	if settings.Mail != nil {
 		serving.Go(func() { settings.Mail.Run(ctx) })
@@ -91,7 +92,7 @@ func run(ctx context.Context, c config.Config, s config.Secrets, log *slog.Logge
 		go status.keys.Run(ctx)
 	}
 	public := NewServer(api.New(settings))
-	internal := NewServer(n.InternalHandler()) // long polls end when the client disconnects
+	internal := NewServer(withCheckup(n.InternalHandler(), c, s, status)) // long polls end when the client disconnects
 	transit.Mark(public, c.TLSRequired)
 	transit.Mark(internal, c.TLSRequired)
 	limit, warning := conns.Within(c.ConnectionsMax, conns.FilesMax())

@@ -70,11 +70,14 @@ func Run(ctx context.Context, c config.Config, s config.Secrets, log *slog.Logge
 		return err
 	}
 	defer stopPprof()
+	var unlockName func()
 	open := func(ctx context.Context) error {
 		if err := n.Open(ctx); err != nil {
 			return err
 		}
+		unlockName = lockName(ctx, s.DSN, c.Node)
 		if err := admitNode(ctx, n.Ledger(), c.Node, s, log); err != nil {
+			unlockName()
 			return errors.Join(err, n.Close())
 		}
 		return nil
@@ -86,6 +89,7 @@ func Run(ctx context.Context, c config.Config, s config.Secrets, log *slog.Logge
 		}
 		return explainStartError(err, c.GossipAddr)
 	}
+	defer unlockName()
 	listeners, err := listenAll(ctx, c)
 	if err != nil {
 		return errors.Join(err, n.Close())
@@ -103,7 +107,7 @@ func Run(ctx context.Context, c config.Config, s config.Secrets, log *slog.Logge
 	if err != nil {
 		return errors.Join(err, n.Close())
 	}
-	return run(ctx, c, s, log, registry, n, rooms, listeners)
+	return run(ctx, c, s, log, registry, n, rooms, listeners, unlockName)
 }
 
 var errDatabaseUser = errors.New("postgres: the database user lacks the privileges that a node needs")

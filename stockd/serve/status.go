@@ -123,8 +123,7 @@ func (s *status) addCluster(ctx context.Context, own *node.Status, out *admin.St
 	s.addFormat(ctx, out)
 	s.addDeadCalls(ctx, out)
 	if text, waited := s.mail.Alarm(); text != "" {
-		out.Alarms = append(out.Alarms, admin.Alarm{Level: "warning", Text: text, Since: now.Add(-waited),
-			Do: "Run stockd mail status for the reason, and stockd mail test to try the server."})
+		out.Alarms = append(out.Alarms, admin.Alarm{Level: "warning", Text: text, Since: now.Add(-waited), Do: mailRemedy})
 	}
 	for _, p := range s.keys.Problems() {
 		out.Alarms = append(out.Alarms, admin.Alarm{Level: "warning", Text: p.Text, Since: p.Since, Do: keywatch.Remedy})
