@@ -31,6 +31,7 @@ type commands struct {
 	Site    siteCommand    `cmd:"" group:"run" help:"Serve the shop's web pages."`
 	Status  statusCommand  `cmd:"" group:"run" help:"Show nodes, waiting rooms, events and alarms."`
 	Probe   probe.Command  `cmd:"" group:"run" help:"Request a health check's URL. The exit code is 1 unless the status is 200."`
+	Doctor  doctorCommand  `cmd:"" group:"run" help:"Check a deployment before a sale, and print the fix for each finding."`
 	Outbox  outboxCommand  `cmd:"" group:"run" help:"List and retry unfinished calls to payment providers and the inventory."`
 	Feed    feedCommand    `cmd:"" group:"run" help:"Inspect the feed and its webhooks, and replay entries."`
 	Openapi openapiCommand `cmd:"" group:"run" name:"openapi" help:"Print the OpenAPI specification."`

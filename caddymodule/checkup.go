@@ -1,0 +1,40 @@
+package caddymodule
+
+import (
+	"net/http"
+
+	"github.com/caddyserver/caddy/v2"
+
+	"ticketrush/caddymodule/internal/respond"
+)
+
+func init() { caddy.RegisterModule(checkupAdmin{}) }
+
+// checkupAdmin serves /waiting_room/checkup in the admin API: the edge's version, the fingerprints of its keys, and
+// each room's forward-auth errors since the last reload. `stockd doctor` reads it.
+type checkupAdmin struct{}
+
+// CaddyModule returns the Caddy module information.
+func (c checkupAdmin) CaddyModule() caddy.ModuleInfo {
+	return caddy.ModuleInfo{ID: "admin.api.waiting_room_checkup", New: func() caddy.Module { return c }}
+}
+
+// Routes implements caddy.AdminRouter.
+func (c checkupAdmin) Routes() []caddy.AdminRoute {
+	return []caddy.AdminRoute{{Pattern: "/waiting_room/checkup", Handler: c}}
+}
+
+func (checkupAdmin) ServeHTTP(w http.ResponseWriter, _ *http.Request) error {
+	version, _ := caddy.Version()
+	keys, fixes := []string{}, map[string][]any{}
+	if app := activeApp.Load(); app != nil && app.keys != nil {
+		keys = app.keys.Marks()
+		for name, shared := range app.rooms {
+			for fix := range shared.loggedFixes.Range {
+				fixes[name] = append(fixes[name], fix)
+			}
+		}
+	}
+	respond.JSON(w, http.StatusOK, map[string]any{"version": version, "keys": keys, "forward_auth": fixes})
+	return nil
+}
