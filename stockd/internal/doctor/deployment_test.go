@@ -361,12 +361,12 @@ waiting_room {
 }
 http://%s {
 waiting_room sale {
-max_active 10
 %s
 }
 respond "the site"
 }
-`, d.file(name), d.file(cmp.Or(c.storage, name+".data")), c.options, c.global, site, c.room))
+`, d.file(name), d.file(cmp.Or(c.storage, name+".data")), c.options, c.global, site,
+		cmp.Or(c.room, "max_active 10")))
 	return d.file(name), []string{site, d.file(name + ".sock")}
 }
 

@@ -146,6 +146,11 @@ var nodeMistakes = []misconfiguration{
 		d.expect(d.doctor(), "differ in room_keys_file: [configuration, node n1", "differ in keep_access",
 			"warning (files): node n2", "Raise LimitNOFILE (systemd) or ulimit -n to 8000", "Set sandbox = false")
 	}},
+	{"account keys without a signing key", func(d *deployment) {
+		d.withLedger().write("jwks", `{"keys": [{"kty": "RSA", "use": "enc", "kid": "a", "n": "AQAB", "e": "AQAB"}]}`)
+		d.startNode("STOCKD_ACCOUNT_KEYS_FILE=jwks").expectExit(2, "account_keys_file")
+		d.expect(d.doctor("STOCKD_ACCOUNT_KEYS_FILE=jwks"), "account_keys_file", "exit code 2")
+	}},
 	{"same name twice", func(d *deployment) {
 		first := d.withLedger().node("STOCKD_SESSION_TTL=3s")
 		d.startNode("STOCKD_NODE=n1").expectExit(2, "another process is running under this name", d.addrs[1])
@@ -235,6 +240,7 @@ var edgeMistakes = []misconfiguration{
 	}},
 	{"cookie_domain of another site", func(d *deployment) {
 		edge := d.startEdge(edgeConfig{room: "cookie_domain example.com"})
+		d.expect(edge.output(), "cookie_domain does not cover this host of the site")
 		edge.await("/", "421 ")
 		d.expect(d.doctor("--edge", edge.addrs[1]), "outside its cookie_domain")
 	}},
@@ -281,7 +287,18 @@ func typingMistakes() (list []misconfiguration) {
 		d.withLedger().node(env...)
 		d.expect(d.doctor(env...), "no findings")
 	}})
-	//CADDY
+	for config, want := range map[*edgeConfig]string{
+		{room: "opens 2027-01-05 10:00"}: "write 2027-01-05T10:00:00Z",
+		{room: "max_active 3,000"}:       "without commas",
+		{room: "rate 200/m"}:             "per second",
+		{room: "max-active 5"}:           "did you mean max_active?",
+		{global: "rate 5"}:               "rate belongs in a site's waiting_room block",
+	} {
+		list = append(list, misconfiguration{config.global + config.room, func(d *deployment) {
+			path, _ := d.caddyfile(*config)
+			d.expect(d.run("caddy", "run", "--adapter", "caddyfile", "--config", path), want, "exit code 1")
+		}})
+	}
 	return list
 }
 
