@@ -119,6 +119,7 @@ func TestGuideSellsTicket(t *testing.T) {
 	for _, block := range blocks {
 		if strings.HasPrefix(block, "stockd event create") {
 			awaitCluster(t, dir)
+			awaitReady(t)
 		}
 		shell(t, dir, strings.ReplaceAll(block, "tickets.example.com", "tickets.internal"))
 	}
@@ -158,6 +159,18 @@ func awaitCluster(t *testing.T, dir string) {
 				}
 			}
 			return err == nil
+		})
+	}
+}
+
+// awaitReady waits until each node has its share of the partitions.
+func awaitReady(t *testing.T) {
+	t.Helper()
+	for _, node := range nodes {
+		api := shop.New(shop.Options{URL: "http://" + node + ":7101", Retry: shop.Once})
+		testkit.Until(t, node+" is ready", func() bool {
+			status, err := api.Open(t.Context(), "/readyz")
+			return err == nil && status == http.StatusOK
 		})
 	}
 }
