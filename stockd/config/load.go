@@ -81,6 +81,7 @@ func (c Config) findOwnIP(ctx context.Context, m machine) (netip.Addr, error) {
 		return netip.Addr{}, fmt.Errorf("list this machine's addresses: %w; set the node's IP address", err)
 	}
 	var rules []func(netip.Prefix) bool
+	var seeds []netip.Addr
 	if c.NodeIP != "" {
 		network, err := netip.ParsePrefix(c.NodeIP)
 		if err != nil {
@@ -89,7 +90,7 @@ func (c Config) findOwnIP(ctx context.Context, m machine) (netip.Addr, error) {
 		}
 		rules = append(rules, func(p netip.Prefix) bool { return network.Contains(p.Addr()) })
 	} else {
-		seeds := seedIPs(ctx, c.Join, m)
+		seeds = seedIPs(ctx, c.Join, m)
 		rules = append(rules,
 			func(p netip.Prefix) bool { return slices.Contains(seeds, p.Addr()) },
 			func(p netip.Prefix) bool { return slices.ContainsFunc(seeds, p.Contains) },
@@ -99,6 +100,11 @@ func (c Config) findOwnIP(ctx context.Context, m machine) (netip.Addr, error) {
 		switch found := selectAddrs(local, rule); len(found) {
 		case 0:
 		case 1:
+			// At boot, a private network such as a VPN may come up after the public one.
+			if isPublic(found[0]) && len(seeds) > 0 && !slices.ContainsFunc(seeds, isPublic) {
+				return netip.Addr{}, fmt.Errorf("the nodes in join have private addresses, but this machine's address %v "+
+					"is public; wait for its private network, or set the address to use", found[0])
+			}
 			return found[0], nil
 		default:
 			return netip.Addr{}, fmt.Errorf("this machine has several suitable addresses, %v; set the one that other "+
@@ -110,6 +116,13 @@ func (c Config) findOwnIP(ctx context.Context, m machine) (netip.Addr, error) {
 			local, c.NodeIP)
 	}
 	return netip.Addr{}, errors.New("this machine has no network address; wait for its network, or set 127.0.0.1")
+}
+
+// sharedAddressSpace is the range of RFC 6598, which VPNs and container networks use as a private one.
+var sharedAddressSpace = netip.MustParsePrefix("100.64.0.0/10")
+
+func isPublic(ip netip.Addr) bool {
+	return ip.IsGlobalUnicast() && !ip.IsPrivate() && !sharedAddressSpace.Contains(ip)
 }
 
 // selectAddrs returns the distinct IPv4 addresses that match or, if there are none, the IPv6 addresses.

@@ -46,6 +46,9 @@ func TestNodeFindsOwnAddress(t *testing.T) {
 		{"wrong network", "10.0.0.11/24", "", "10.9.0.0/16", "is in 10.9.0.0/16; correct the network"},
 		{"not an address", "10.0.0.11/24", "", "eth0", `"eth0" is neither`},
 		{"wildcard", "10.0.0.11/24", "", "0.0.0.0", `"0.0.0.0" is neither`},
+		{"private network not up yet", "203.0.113.9/24", "10.0.0.11:1 100.64.0.7:1", "", "203.0.113.9 is public"},
+		{"seeds in another subnet", "10.9.0.14/32", "10.0.0.11:1", "", "10.9.0.14:7101"},
+		{"public seeds", "203.0.113.9/32", "198.51.100.1:1", "", "203.0.113.9:7101"},
 		{"no network", "", "", "", "no network address"},
 	} {
 		c := Config{APIAddr: "{ip}:7101", Join: strings.Fields(tc.join), NodeIP: tc.nodeIP}
