@@ -61,6 +61,11 @@ func (c *Cluster) rejoin() {
 	var failed []string
 	var errs []error
 	for _, seed := range c.cfg.Join {
+		select {
+		case <-c.stop: // an unreachable seed takes seconds to fail, and Close waits for this loop
+			return
+		default:
+		}
 		if seed == c.cfg.Bind || c.isMember(seed) {
 			continue
 		}

@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"log/slog"
+	"net"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -45,5 +46,43 @@ func TestUnansweredSeedsAreReported(t *testing.T) {
 	only := freeport.Addr()
 	if start(t, "c", only, []string{only, byName(only)}, nil).Isolated() {
 		t.Error("a node that is its own only seed is isolated")
+	}
+}
+
+// An unreachable seed takes seconds to fail, which must not add up during a shutdown.
+func TestCloseSkipsRemainingSeeds(t *testing.T) {
+	t.Parallel()
+	seeds := []string{freeport.Addr(), freeport.Addr()}
+	c := start(t, "a", freeport.Addr(), seeds, func(c *Config) { c.RejoinEvery = time.Hour })
+	var listeners []net.Listener
+	for _, seed := range seeds {
+		l, err := new(net.ListenConfig).Listen(t.Context(), "tcp", seed)
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer l.Close()
+		listeners = append(listeners, l)
+	}
+	c.seeds.retry <- struct{}{}
+	attempt, err := listeners[0].Accept()
+	if err != nil {
+		t.Fatal(err)
+	}
+	go func() { <-c.stop; _ = attempt.Close() }()
+	c.Close()
+
+	// Connections are accepted in order, so the test's own comes first unless the cluster has connected.
+	own, err := new(net.Dialer).DialContext(t.Context(), "tcp", seeds[1])
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer own.Close()
+	first, err := listeners[1].Accept()
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer first.Close()
+	if first.RemoteAddr().String() != own.LocalAddr().String() {
+		t.Error("the cluster contacted a seed after Close")
 	}
 }
