@@ -24,13 +24,13 @@ export ARCH DEB_VERSION SOURCE_DATE_EPOCH
 name=ticketrush-${version#v}-linux-$ARCH
 dir=$dist/$name
 rm -rf "$dist"
-mkdir -p "$dir"/{systemd,charts,monitoring,data} # data is the empty volume of the container
+mkdir -p "$dir"/{systemd,charts,compose,data} # data is the empty volume of the container
 go build -trimpath -ldflags "-s -w -X 'ticketrush/stockd/serve.built=$version'" -o "$dir/stockd" ./stockd
 cp bin/caddy "$dir/ticketrush-caddy"
 ln "$dir/ticketrush-caddy" "$dir/caddy"
 go run -trimpath ./scripts/notices "$dir/stockd" "$dir/ticketrush-caddy" >"$dir/THIRD-PARTY-NOTICES"
-cp -r docs deploy/etc deploy/README.md deploy/Containerfile "$dir"
-[ ! -d deploy/monitoring ] || cp -r deploy/monitoring "$dir"
+cp -r docs deploy/{etc,monitoring,helm,README.md,Containerfile} "$dir"
+cp deploy/compose/{compose.yaml,Caddyfile,stockd.toml,.gitignore} "$dir/compose" # the directory may also hold secrets
 cp charts/arena.json "$dir/charts"
 cp deploy/caddy.sysctl.conf "$dir/systemd"
 for unit in stockd ticketrush-caddy caddy; do

@@ -33,6 +33,8 @@ contents:
   - {src: docs, dst: /usr/share/doc/ticketrush/docs, type: tree}
   - {src: charts, dst: /usr/share/doc/ticketrush/charts, type: tree}
   - {src: monitoring, dst: /usr/share/doc/ticketrush/monitoring, type: tree}
+  - {src: compose, dst: /usr/share/doc/ticketrush/compose, type: tree}
+  - {src: helm, dst: /usr/share/doc/ticketrush/helm, type: tree}
 scripts:
   preinstall: deploy/package/preinst.sh
   postinstall: deploy/package/postinst.sh

@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -42,10 +43,20 @@ func TestContents(t *testing.T) {
 	})
 	t.Run("notices", func(t *testing.T) { checkNotices(t, readFile(t, manual+"/THIRD-PARTY-NOTICES"), stockd, edge) })
 	t.Run("manual", func(t *testing.T) { checkManual(t, manual) })
+	t.Run("deployment files", func(t *testing.T) {
+		output(t, ".", "diff", "-r", "../../deploy/monitoring", manual+"/monitoring")
+		output(t, ".", "diff", "-r", "../../deploy/helm", manual+"/helm")
+		// A checkout's deploy/compose may also have secrets/, .env and api.key, which must not be shipped.
+		got := strings.Fields(output(t, manual+"/compose", "ls", "-A"))
+		if slices.Sort(got); !slices.Equal(got, []string{".gitignore", "Caddyfile", "compose.yaml", "stockd.toml"}) {
+			t.Errorf("compose/ has the files %q", got)
+		}
+	})
 	t.Run("archive", func(t *testing.T) {
 		list := output(t, ".", "tar", "-tzf", built(t, "*.tar.gz")) + "\n"
 		for _, file := range []string{"stockd", "ticketrush-caddy", "caddy", "THIRD-PARTY-NOTICES", "etc/Caddyfile",
-			"systemd/ticketrush-caddy.service", "systemd/caddy.service", "docs/operate/package.md"} {
+			"systemd/ticketrush-caddy.service", "systemd/caddy.service", "docs/operate/package.md",
+			"monitoring/alerts.yml", "compose/compose.yaml", "helm/ticketrush/Chart.yaml"} {
 			if !strings.Contains(list, "/"+file+"\n") {
 				t.Errorf("the archive lacks %s", file)
 			}
