@@ -26,12 +26,17 @@ bin/caddy: FORCE
 package: build ## Build a Debian package and an archive of both programs in dist/.
 	scripts/package.sh
 
+# The first prerequisite of targets that need root, so that they fail before they build or install anything.
+.PHONY: need-root
+need-root:
+	@[ "$$(id -u)" = 0 ] || { echo 'These tests create namespaces, so they need root: sudo env "PATH=$$PATH" make $(MAKECMDGOALS)' >&2; exit 1; }
+
 .PHONY: test-package
-test-package: bin/caddy ## Install, upgrade and remove the package in a separate Debian root; needs root.
+test-package: need-root bin/caddy ## Install, upgrade and remove the package in a separate Debian root; needs root.
 	scripts/package.sh --test
 	root=$$(scripts/need-debian-root.sh) && released=$$(scripts/released.sh deb) && \
 		DEBIAN_ROOT="$$root" RELEASED_DEB="$$released" $(GO) test -tags deploy -count=1 -parallel 3 \
-		$(if $(filter 0,$(shell id -u)),,-exec "sudo -E") $(TEST_FLAGS) ./test/packaging
+		$(TEST_FLAGS) ./test/packaging
 
 postgres: ## Install a Postgres server if there is none.
 	@scripts/need-postgres.sh
@@ -72,7 +77,7 @@ browser: postgres nginx dokuwiki build ## Test the demo, a third-party site and 
 		traefik=$$(scripts/need-traefik.sh) && CHROMIUM="$$chromium" AXE="$$axe" HTMX="$$htmx" TRAEFIK="$$traefik" \
 		$(GO) test -tags browser -count=1 -timeout 60m $(BROWSER_FLAGS) ./test/browser
 
-test-containers: postgres build ## Validate the Compose file and the Helm chart, and run their containers as processes. Needs root.
+test-containers: need-root postgres build ## Validate the Compose file and the Helm chart, and run their containers as processes. Needs root.
 	tools=$$(scripts/need-container-tools.sh) && PATH="$$tools:$$PATH" \
 		$(GO) test -tags deploy -count=1 -parallel 4 $(TEST_FLAGS) ./test/containers
 
