@@ -41,15 +41,16 @@ share_user() {
 # With the argument keep, existing data is renamed instead of deleted.
 copy_data() (
 	has_files /var/lib/caddy || exit 0
+	# In a directory of the edge's user, that user could replace the copy with a link, and root would write through it.
+	copy=$pending/copy
+	rm -rf $copy
+	mkdir -m 700 $copy
+	cp -a /var/lib/caddy/* $copy || { rm -rf $copy && exit 1; }
+	chown -hR $edge: $copy
 	install -d -o $edge -g $edge /var/lib/$edge
-	cd /var/lib/$edge
-	rm -rf caddy.new
-	mkdir -m 700 caddy.new
-	cp -a /var/lib/caddy/* caddy.new || { rm -rf caddy.new && exit 1; }
-	chown -hR $edge: caddy.new
-	[ "${1:-}" = keep ] || rm -rf caddy
-	mv -T --backup=numbered caddy.new caddy
-	sync -f caddy
+	[ "${1:-}" = keep ] || rm -rf /var/lib/$edge/caddy
+	mv -T --backup=numbered $copy /var/lib/$edge/caddy
+	sync -f /var/lib/$edge
 )
 
 move_unit_settings() {

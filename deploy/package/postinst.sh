@@ -8,8 +8,9 @@ case $1 in
 configure)
 	$compat upgrade
 	for user in ticketrush ticketrush-caddy; do
-		getent passwd $user >/dev/null ||
-			useradd --system --user-group --home-dir /var/lib/$user --no-create-home --shell /usr/sbin/nologin $user
+		! getent passwd $user >/dev/null || continue
+		getent group $user >/dev/null || groupadd --system $user
+		useradd --system --gid $user --home-dir /var/lib/$user --no-create-home --shell /usr/sbin/nologin $user
 	done
 	for file in Caddyfile stockd.toml; do
 		[ -n "$2" ] || [ -e /etc/ticketrush/$file ] || install -m 644 /usr/share/ticketrush/etc/$file /etc/ticketrush

@@ -4,7 +4,7 @@ set -e
 case $1 in
 purge)
 	rm -rf /var/lib/ticketrush-upgrade /etc/ticketrush/Caddyfile /etc/ticketrush/stockd.toml
-	[ ! -d /etc/ticketrush ] || rmdir --ignore-fail-on-non-empty /etc/ticketrush
+	rmdir /etc/ticketrush 2>/dev/null || true # it may hold keys, or be a mount point
 	;;
 abort-install | abort-upgrade) dpkg --compare-versions "${2:-}" ge-nl 0.1.0~ || rm -rf /var/lib/ticketrush-upgrade ;;
 esac

@@ -40,6 +40,18 @@ func TestInstallRemovePurge(t *testing.T) {
 	m.run("cd /var/lib/ticketrush-caddy/caddy; test -d waiting_room/sale; test -d certificates")
 }
 
+// Configuration management may create the groups first, and mount the configuration directory.
+func TestInstallAndPurgeOnPreparedMachine(t *testing.T) {
+	t.Parallel()
+	m := boot(t)
+	m.run("mkdir /etc/ticketrush; mount -t tmpfs tmpfs /etc/ticketrush")
+	m.run("groupadd --system ticketrush-caddy")
+	m.run("dpkg -i /new.deb")
+	m.expect("id -gn ticketrush-caddy; ls /etc/ticketrush", "ticketrush-caddy\nCaddyfile\nstockd.toml")
+	m.run("dpkg --purge ticketrush")
+	m.expect("ls /etc/ticketrush", "")
+}
+
 func TestDebianCaddyInstalledBefore(t *testing.T) {
 	t.Parallel()
 	m := boot(t)
