@@ -20,6 +20,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"go.uber.org/zap"
 
+	"ticketrush/caddymodule/internal/captcha"
 	"ticketrush/caddymodule/internal/request"
 	"ticketrush/caddymodule/internal/routecheck"
 	"ticketrush/caddymodule/line"
@@ -78,7 +79,8 @@ type sharedRoom struct {
 
 	loggedFixes sync.Map // forward-auth errors that were already logged
 
-	accounts *accounts // nil if no site configures accounts
+	accounts *accounts           // nil if no site configures accounts
+	captchas []*captcha.Verifier // one per site that configures a CAPTCHA
 }
 
 // CaddyModule returns the Caddy module information.

@@ -11,7 +11,7 @@ import (
 func init() { caddy.RegisterModule(checkupAdmin{}) }
 
 // checkupAdmin serves /waiting_room/checkup in the admin API: the edge's version, the fingerprints of its keys, and
-// each room's forward-auth errors since the last reload. `stockd doctor` reads it.
+// each room's forward-auth and CAPTCHA errors since the last reload. `stockd doctor` reads it.
 type checkupAdmin struct{}
 
 // CaddyModule returns the Caddy module information.
@@ -26,15 +26,21 @@ func (c checkupAdmin) Routes() []caddy.AdminRoute {
 
 func (checkupAdmin) ServeHTTP(w http.ResponseWriter, _ *http.Request) error {
 	version, _ := caddy.Version()
-	keys, fixes := []string{}, map[string][]any{}
+	keys, fixes, captchas := []string{}, map[string][]any{}, map[string]string{}
 	if app := activeApp.Load(); app != nil && app.keys != nil {
 		keys = app.keys.Marks()
 		for name, shared := range app.rooms {
 			for fix := range shared.loggedFixes.Range {
 				fixes[name] = append(fixes[name], fix)
 			}
+			for _, verifier := range shared.captchas {
+				if warning := verifier.Warning(); warning != "" {
+					captchas[name] = warning
+				}
+			}
 		}
 	}
-	respond.JSON(w, http.StatusOK, map[string]any{"version": version, "keys": keys, "forward_auth": fixes})
+	respond.JSON(w, http.StatusOK,
+		map[string]any{"version": version, "keys": keys, "forward_auth": fixes, "captcha": captchas})
 	return nil
 }

@@ -108,6 +108,7 @@ func (h *Handler) provisionVerifiers(ctx caddy.Context) (err error) {
 		if h.captcha, err = captcha.New(h.Proof.URL, h.Proof.SiteKey, h.Proof.Secret, h.log); err != nil {
 			return fmt.Errorf("proof: %w", err)
 		}
+		h.shared.captchas = append(h.shared.captchas, h.captcha)
 	}
 	return nil
 }

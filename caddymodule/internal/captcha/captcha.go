@@ -45,7 +45,8 @@ type Verifier struct {
 	secret      string
 	client      *http.Client
 	log         *zap.Logger
-	lastWarning atomic.Int64 // Unix milliseconds
+	lastWarning atomic.Int64           // Unix milliseconds
+	warning     atomic.Pointer[string] // the latest, even if it was not logged
 }
 
 // New returns a Verifier for the provider at verifyURL. It expands placeholders in the arguments, and secret may also
@@ -129,20 +130,20 @@ func (c *Verifier) Solved(ctx context.Context, r *http.Request, token string) bo
 	host := request.HostName(r.Host)
 	switch {
 	case err != nil && ctx.Err() == nil:
-		c.warn("the request to the CAPTCHA provider failed; visitors wait instead", zap.Error(err))
+		c.warn("the request to the CAPTCHA provider failed, so visitors wait instead", zap.Error(err))
 	case v.overQuota:
-		c.warn("reCAPTCHA is over its quota and verifies no tokens; visitors wait instead: enable billing for its " +
-			"Google Cloud project, or use another provider")
+		c.warn("reCAPTCHA is over its quota and verifies no tokens, so visitors wait instead; enable billing for " +
+			"its Google Cloud project, or use another provider")
 	case slices.ContainsFunc(v.Errors, isOperatorError):
-		c.warn("the CAPTCHA provider rejected the request: check the site key and the secret",
+		c.warn("the CAPTCHA provider rejected the request; check the site key and the secret",
 			zap.Strings("codes", v.Errors))
 	case !v.Success:
 	case len(v.Errors) > 0:
-		c.warn("the CAPTCHA provider reports success with error codes; visitors wait instead: check your account there",
+		c.warn("the CAPTCHA provider reports success with error codes, so visitors wait instead; check your account there",
 			zap.Strings("codes", v.Errors))
 	case v.Score != nil && c.widget.Provider == "recaptcha":
-		c.warn("reCAPTCHA returned a score, as v3 keys do, which also report success for bots; visitors wait instead: " +
-			"configure proof with the keys of a v2 checkbox, or use another provider")
+		c.warn("reCAPTCHA returned a score, as v3 keys do, which also report success for bots, so visitors wait " +
+			"instead; configure proof with the keys of a v2 checkbox, or use another provider")
 	case v.Hostname != "" && v.Hostname != "not-provided" && !strings.EqualFold(v.Hostname, host):
 		c.warn("a CAPTCHA was solved at another host", zap.String("host", host), zap.String("solved_at", v.Hostname))
 	default:
@@ -184,8 +185,17 @@ func (c *Verifier) siteverify(ctx context.Context, token, ip string) (v siteveri
 	return v, nil
 }
 
+// Warning returns the latest problem with the provider or its keys, or "" if there was none.
+func (c *Verifier) Warning() string {
+	if text := c.warning.Load(); text != nil {
+		return *text
+	}
+	return ""
+}
+
 // warn logs at most once per warnInterval, because a failure can affect thousands of requests a second.
 func (c *Verifier) warn(text string, fields ...zap.Field) {
+	c.warning.Store(&text)
 	now, last := time.Now().UnixMilli(), c.lastWarning.Load()
 	if now-last >= warnInterval.Milliseconds() && c.lastWarning.CompareAndSwap(last, now) {
 		c.log.Warn(text, fields...)

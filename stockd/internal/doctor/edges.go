@@ -44,6 +44,7 @@ type edge struct {
 	Version     string              `json:"version"`
 	Keys        []string            `json:"keys"`         // fingerprints, the signing key's first
 	ForwardAuth map[string][]string `json:"forward_auth"` // fixes, by room
+	Captcha     map[string]string   `json:"captcha"`      // the latest warning, by room
 }
 
 type edgeRoom struct {
@@ -107,11 +108,15 @@ func (e *examination) addEdgeError(x *edge, err error) {
 		"not of a site. Its socket needs root or the edge's user, and a URL needs the host that the option admin names.")
 }
 
-// checkRoom reports a room in passthrough, and the errors of its forward-auth proxy.
+// checkRoom reports a room in passthrough, and the errors of its CAPTCHA and its forward-auth proxy.
 func (e *examination) checkRoom(x *edge, r edgeRoom) {
 	if r.Passthrough {
 		e.add(levelWarning, "rooms", x.subject, "Room "+r.Room+" is in passthrough, so it admits everybody.",
 			"Send POST /waiting_room/rooms/"+r.Room+"/enforce to the admin API.")
+	}
+	if warning := x.Captcha[r.Room]; warning != "" {
+		e.addMessage(levelWarning, "services", x.subject, "Room "+r.Room+": "+warning,
+			"Look for the details in the edge's log, correct the option proof, and reload.")
 	}
 	// Any visitor can cause these, so they are only warnings.
 	for _, fix := range x.ForwardAuth[r.Room] {

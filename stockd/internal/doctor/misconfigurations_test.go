@@ -7,6 +7,7 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"net/http/cookiejar"
 	"net/http/httptest"
 	"net/http/httputil"
 	"net/url"
@@ -237,6 +238,26 @@ var edgeMistakes = []misconfiguration{
 		d.expect(edge.request(http.MethodGet, "/auth", "X-Forwarded-Uri", "/deep", "Accept", "text/html"), "401 ")
 		d.expect(d.doctor("--edge", edge.addrs[1]), "error (proxies)", "requests from 127.0.0.1", "add it to trusted_proxies",
 			"point it at /.wr/v1/sale/check", "untrusted forward-auth request", "may open 1024 files", "exit code 1")
+	}},
+	{"reCAPTCHA v3 keys", func(d *deployment) {
+		provider := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+			w.Write([]byte(`{"success":true,"score":0.9}`))
+		}))
+		defer provider.Close()
+		edge := d.edge(edgeConfig{
+			room: "max_active 1\nplaces 0 {\nprivate\n}\nproof " + provider.URL + "/recaptcha key secret"})
+		d.expect(d.doctor("--edge", edge.addrs[1]), "no findings")
+		edge.until("a queue has formed, and the edge has verified a token", func() bool {
+			jar, _ := cookiejar.New(nil)
+			for _, body := range []string{`{}`, `{"captcha":"token"}`} {
+				resp, err := (&http.Client{Jar: jar}).Post("http://"+edge.addrs[0]+"/.wr/v1/sale/join", "application/json",
+					strings.NewReader(body))
+				check(d.t, err)
+				resp.Body.Close()
+			}
+			return strings.Contains(edge.output(), "reCAPTCHA returned a score")
+		})
+		d.expect(d.doctor("--edge", edge.addrs[1]), "warning (services)", "as v3 keys do", "Fix: Configure proof")
 	}},
 	{"cookie_domain of another site", func(d *deployment) {
 		edge := d.startEdge(edgeConfig{room: "cookie_domain example.com"})
