@@ -1,5 +1,7 @@
 # Linters that find bugs or keep one way of doing things; taste is left to review.
 version: "2"
+run:
+  build-tags: [browser, deploy, load]
 linters:
   default: none
   enable:

@@ -67,12 +67,12 @@ func holdConnections(addr string) {
 		})
 		if i%64 == 63 { // do not outpace the node's accept loop
 			for range 64 {
-				_ = <-opened
+				<-opened
 			}
 		}
 	}
 	for range count % 64 {
-		_ = <-opened
+		<-opened
 	}
 	fmt.Println("open")
 	_, _ = io.Copy(io.Discard, os.Stdin)
