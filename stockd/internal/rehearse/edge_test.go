@@ -125,7 +125,8 @@ func TestRehearsalStopsAtItsDuration(t *testing.T) {
 	}))
 	o := smallCrowd(10, edge.URL+"/buy/")
 	o.Duration = time.Second
-	if r := rehearse(t.Context(), t, o); r.code != failure.Done || r.End != endDuration || r.SiteLatency.Count != 0 {
-		t.Errorf("exit code %d, end %s, site latency %+v", r.code, r.End, r.SiteLatency)
+	r := rehearse(t.Context(), t, o)
+	if r.code != failure.Done || r.End != endDuration || r.SiteLatency.Count != 0 || !r.warns("--duration: 10.") {
+		t.Errorf("exit code %d, end %s, site latency %+v, warnings %q", r.code, r.End, r.SiteLatency, r.Warnings)
 	}
 }

@@ -50,7 +50,7 @@ func TestInvalidOptionsSendNothing(t *testing.T) {
 		"PEM certificates":       func(o *Options) { o.CA = "doc.go" },
 		"name the HTML file":     func(o *Options) { o.Report += ".json" },
 		"no such file":           func(o *Options) { o.Report += "/missing/report.html" },
-		"is a directory":         func(o *Options) { o.Report = filepath.Dir(o.Report) },
+		"file exists":            func(o *Options) { o.Report = filepath.Dir(o.Report) },
 	} {
 		o, dir := unprotectedCrowd(1, site), t.TempDir()
 		o.Report = filepath.Join(dir, "report.html")

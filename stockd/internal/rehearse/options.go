@@ -36,7 +36,7 @@ type Options struct {
 	AllowUnprotected bool     `help:"Run even if no waiting room protects the URLs, or if it is in shadow or passthrough mode."`
 	Header           []string `sep:"none" placeholder:"NAME:VALUE" help:"A header to add to every request. May be repeated."`
 	CA               string   `name:"ca" type:"path" placeholder:"FILE" help:"PEM certificates to trust instead of the system's authorities."`
-	Report           string   `type:"path" placeholder:"FILE" help:"The HTML report. The JSON report gets the same name with .json. Default: rehearsal-DATE-TIME.html."`
+	Report           string   `type:"path" placeholder:"FILE" help:"The HTML report, a new file. The JSON report gets the same name with .json. Default: rehearsal-DATE-TIME.html."`
 }
 
 // Limits of the options.

@@ -72,7 +72,7 @@ func (r *rehearsal) progressLines(now, interval time.Duration, previous, t Total
 	return []string{
 		fmt.Sprintf("%v  arrived %s of %s  finished %s", now.Round(time.Second), n(t.Arrived), n(r.Visitors),
 			n(t.Completed+t.GaveUp+t.RoomEnded+t.NeedsAccount)),
-		fmt.Sprintf("waiting %s  inside %s  admitted %s (%s)", n(t.Waiting), n(t.Inside), n(t.Admitted),
+		fmt.Sprintf("waiting %s  browsing %s  admitted %s (%s)", n(t.Waiting), n(t.Inside), n(t.Admitted),
 			rate(t.Admitted-previous.Admitted)),
 		fmt.Sprintf("requests %s  site errors %s  room errors %s", rate(t.Requests-previous.Requests), n(t.SiteErrors),
 			n(t.RoomErrors)),

@@ -154,18 +154,13 @@ func reportPaths(flag string) (htmlPath, jsonPath string, err error) {
 	return htmlPath, jsonPath, nil
 }
 
-// checkWritable opens a file for writing, and leaves it as it was.
+// checkWritable returns an error unless path is a new file that can be created.
 func checkWritable(path string) error {
 	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
-	if err == nil {
-		return errors.Join(f.Close(), os.Remove(path))
+	if err != nil {
+		return err
 	}
-	if errors.Is(err, os.ErrExist) {
-		if f, err = os.OpenFile(path, os.O_WRONLY, 0); err == nil {
-			return f.Close()
-		}
-	}
-	return err
+	return errors.Join(f.Close(), os.Remove(path))
 }
 
 func writeFile(path string, write func(io.Writer) error) error {

@@ -135,8 +135,8 @@ func (r *Report) charts() []loadreport.Chart {
 	count := func(name, class string, value func(Row) int) loadreport.Series {
 		return line(name, class, func(row Row) float64 { return float64(value(row)) })
 	}
-	published := func(name string, value func(*RoomStatus) float64) loadreport.Series {
-		return line(name, "c", func(row Row) float64 {
+	published := func(name, class string, value func(*RoomStatus) float64) loadreport.Series {
+		return line(name, class, func(row Row) float64 {
 			if row.Room == nil {
 				return math.NaN()
 			}
@@ -159,12 +159,15 @@ func (r *Report) charts() []loadreport.Chart {
 	}
 	return []loadreport.Chart{
 		loadreport.NewChart("Queue", "visitors",
-			published("waiting, by the room's count", func(s *RoomStatus) float64 { return float64(s.Waiting) }),
-			count("waiting", "a", func(row Row) int { return row.Waiting }),
-			count("inside", "b", func(row Row) int { return row.Inside })),
+			published("waiting, by the room's count", "c", func(s *RoomStatus) float64 { return float64(s.Waiting) }),
+			count("waiting", "a", func(row Row) int { return row.Waiting })),
+		loadreport.NewChart("Slots", "visitors",
+			published("max_active", "c", func(s *RoomStatus) float64 { return float64(s.MaxActive) }),
+			published("occupied", "a", func(s *RoomStatus) float64 { return float64(s.Inside) }),
+			count("browsing the site", "b", func(row Row) int { return row.Inside })),
 		percentiles("Wait, by time of admission", "seconds", 1000, func(row Row) Spread { return row.Wait }),
 		loadreport.NewChart("Admission rate", "visitors per second",
-			published("the room's limit", func(s *RoomStatus) float64 { return s.Rate }),
+			published("the room's limit", "c", func(s *RoomStatus) float64 { return s.Rate }),
 			count("admitted", "b", func(row Row) int { return row.Admitted })),
 		percentiles("Site latency", "milliseconds", 1, func(row Row) Spread { return row.SiteLatency }),
 		loadreport.NewChart("Errors", "per second",

@@ -28,6 +28,7 @@ type Report struct {
 
 	Totals          Totals    `json:"totals"`
 	RoomPeakWaiting int       `json:"room_peak_waiting"` // by the room's own count
+	RoomFullS       int       `json:"room_full_s"`       // seconds in which visitors waited and all slots were taken
 	Wait            Spread    `json:"wait"`              // of admitted visitors
 	UnfinishedWait  Spread    `json:"unfinished_wait"`   // so far, of the visitors who were waiting at the end
 	SiteLatency     Spread    `json:"site_latency"`
@@ -131,6 +132,9 @@ func (r *rehearsal) newReport(end string, stalled [stalls]time.Duration, cpu, st
 			s.roomErrors, s.status, s.wait.spread(), s.site.spread(), s.room.spread(), s.lag.spread()})
 		if s.status != nil {
 			report.RoomPeakWaiting = max(report.RoomPeakWaiting, s.status.Waiting)
+			if waiting > 0 && s.status.MaxActive > 0 && s.status.Inside >= s.status.MaxActive {
+				report.RoomFullS++
+			}
 		}
 	}
 	report.Warnings = report.findWarnings()
@@ -143,10 +147,18 @@ func (r *Report) findWarnings() []string {
 	if r.Generator.Behind {
 		warnings = append(warnings, r.explainLag())
 	}
+	unfinished := 0
+	if r.End == endDuration {
+		unfinished = r.Settings.Visitors - t.Arrived + t.Waiting + t.Inside
+	}
 	for _, w := range []struct {
 		count int
 		text  string
 	}{
+		{unfinished, "Visitors who had not finished at the end of --duration: %s. The waits omit them, so the true " +
+			"waits may be longer. Raise --duration."},
+		{r.RoomFullS, "Seconds in which visitors waited because all slots were taken: %s. A finished visitor keeps a " +
+			"slot until the pass expires. Raise max_active, shorten pass, or free slots with release or --leave."},
 		{t.Challenged, "Places that the bot filter challenged or delayed: %s. The crowd comes from one address, so its " +
 			"waits are longer than those of real visitors. Set the filter to shadow for the rehearsal."},
 		{t.NeedsAccount, "Visitors who stopped because the room requires an account: %s. Make accounts optional for " +

@@ -87,3 +87,14 @@ func TestProgressShowsRatesAndLag(t *testing.T) {
 		}
 	}
 }
+
+func TestReportShowsAFullRoom(t *testing.T) {
+	t.Parallel()
+	r := &rehearsal{plan: new(plan), recorder: newRecorder(nil)}
+	full, free := &RoomStatus{Inside: 150, MaxActive: 150}, &RoomStatus{Inside: 149, MaxActive: 150}
+	r.recorder.seconds = []*second{{status: full}, {status: full, waitingChange: 9}, {status: full}, {status: free}}
+	report := r.newReport(endCompleted, [stalls]time.Duration{}, 0, 0)
+	if got := strings.Join(report.Warnings, "\n"); !strings.Contains(got, "all slots were taken: 2.") {
+		t.Errorf("warnings: %q", got)
+	}
+}
