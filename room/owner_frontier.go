@@ -23,13 +23,14 @@ const (
 
 // secondStats counts the places that the frontier passed ("called") in one second, and how many of them were claimed.
 type secondStats struct {
-	at       int64 // Unix seconds
-	outage   bool  // called visitors could not reach the room, so the show rate ignores this second
-	averaged bool  // already included in pacer.turnout
-	opened   [groups]uint64
-	frontier [groups]uint64 // at the end of the second; valid if opened is nonzero
-	came     uint64
-	claims   uint64 // like came, but not capped at the number of calls
+	at        int64 // Unix seconds
+	outage    bool  // called visitors could not reach the room, so the show rate ignores this second
+	averaged  bool  // already included in pacer.turnout
+	opened    [groups]uint64
+	frontier  [groups]uint64 // at the end of the second; valid if opened is nonzero
+	came      uint64
+	overtaken uint64 // places that the frontier passed before their edge reported them
+	claims    uint64 // like came, but not capped at the number of calls
 }
 
 // pacer holds the estimates that control how fast the frontier advances.

@@ -1,6 +1,9 @@
 package room
 
-import "time"
+import (
+	"math"
+	"time"
+)
 
 // Observer receives a room's visitor statistics. Only the owner reports them, and never while it replays the journal,
 // so each event is reported at most once, however many edges share the room. The methods must not block or call the
@@ -72,6 +75,38 @@ func (r *Room) observeStay(s Session) {
 	r.Observer.Stayed(time.Duration(end-s.Admitted)*time.Millisecond, s.Left)
 }
 
+// timedClasses holds each group's class of ranks that edges assign by arrival time.
+var timedClasses = [groups]Class{GroupMain: ClassArrival, GroupSlow: ClassSlow}
+
+// overtakenTotals returns, for each group, the number of an edge's places above which its next report may contain
+// places that the frontier has already passed. That happens when another edge reports a later arrival first.
+func (r *Room) overtakenTotals(e *EdgeState) (totals [groups]uint64) {
+	for g, class := range timedClasses {
+		totals[g] = math.MaxUint64
+		// An incomplete line may lack places that the previous owner has called.
+		if line := &e.Lines[class]; e.whole && line.Last() < r.state.Frontier[g] {
+			totals[g] = line.Total()
+		}
+	}
+	return totals
+}
+
+// observeOvertaken reports as called the places of a report that the frontier had already passed. The totals
+// are the result of overtakenTotals before that report.
+func (r *Room) observeOvertaken(e *EdgeState, totals [groups]uint64) {
+	if r.Observer == nil {
+		return
+	}
+	for g, class := range timedClasses {
+		if passed := e.Lines[class].CountUpTo(r.state.Frontier[g]); passed > totals[g] {
+			r.Observer.Called(passed - totals[g])
+			if call := r.pacer.calledIn(r.state.Frontier[g]); call != nil {
+				call.overtaken += passed - totals[g]
+			}
+		}
+	}
+}
+
 // observeAbandoned reports the unclaimed places of each second whose calls have reached the age abandonedAfter.
 func (r *Room) observeAbandoned(at int64) {
 	l := &r.pacer
@@ -86,7 +121,7 @@ func (r *Room) observeAbandoned(at int64) {
 		}
 		// The rank histograms are approximate, so a claim may be attributed to a neighbouring second. A surplus of claims
 		// therefore carries over.
-		called, claims := s.opened[GroupMain]+s.opened[GroupSlow], s.claims+l.surplus
+		called, claims := s.opened[GroupMain]+s.opened[GroupSlow]+s.overtaken, s.claims+l.surplus
 		l.surplus = min(called, claims-min(called, claims))
 		if called > claims {
 			r.Observer.Abandoned(called - claims)

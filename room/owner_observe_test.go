@@ -1,6 +1,7 @@
 package room
 
 import (
+	"math/rand/v2"
 	"reflect"
 	"testing"
 	"time"
@@ -140,6 +141,25 @@ func TestObserverCountsDirectAdmissions(t *testing.T) {
 	r.expect(observed{admitted: [...]int{ViaDirect: 3, ViaReturn: 0}, expired: seconds(60, 60)})
 }
 
+func TestObserverCountsPlacesThatAreReportedLate(t *testing.T) {
+	t.Parallel()
+	r := newObservedRoom(t, Settings{Rate: 100, MaxActive: 10})
+	other := NewEdge("b", 1, start)
+	r.syncEdge(other, r.now, r.now)
+	r.syncEdge(other, r.now, r.now)
+	if _, err := other.Join(r.now, tid(1), ClassArrival); err != nil {
+		t.Fatal(err)
+	}
+	r.run(time.Second)
+	r.join(r.now, tid(2), ClassArrival) // moves the frontier past the other edge's place
+	for range 2 {
+		r.syncEdge(other, r.now, r.now)
+		r.expect(observed{called: 2})
+	}
+	r.run(time.Minute)
+	r.expect(observed{called: 2, abandoned: 2})
+}
+
 func TestRequeuedVisitorHasNotAbandoned(t *testing.T) {
 	t.Parallel()
 	r := newObservedRoom(t, Settings{Rate: 100, MaxActive: 10, PassLife: time.Minute})
@@ -154,29 +174,33 @@ func TestRequeuedVisitorHasNotAbandoned(t *testing.T) {
 		waits: [groups][]time.Duration{seconds(2, 2)}})
 }
 
+// TestAbandonmentOfACrowd has bursts of arrivals, and too many of them for an exact rank histogram.
 func TestAbandonmentOfACrowd(t *testing.T) {
 	t.Parallel()
-	r := newObservedRoom(t, Settings{Rate: 50, MaxActive: 10_000})
-	const places = 4000
+	r := newObservedRoom(t, Settings{Rate: 20, MaxActive: 10_000})
+	const places, abandoned = 3000, 150
 	ranks := make([]uint64, places)
 	r.Pause(r.now, "")
+	random := rand.New(rand.NewPCG(1, 2))
 	for i := range ranks {
-		ranks[i], _ = r.edge.Join(r.now.Add(time.Duration(i*i%997+i*1000)*time.Microsecond), tid(i), ClassArrival)
+		r.now = r.now.Add(time.Duration(random.ExpFloat64() * random.ExpFloat64() * float64(20*time.Millisecond)))
+		ranks[i], _ = r.edge.Join(r.now, tid(i), ClassArrival)
 	}
-	r.run(5 * time.Second)
+	r.run(time.Second)
 	r.Resume(r.now, "")
 	for next := 0; next < places; {
 		r.run(time.Second)
 		for ; next < places && ranks[next] <= r.state.Frontier[GroupMain]; next++ {
-			if next%4 != 0 {
+			if next%(places/abandoned) != 1 {
 				r.Claim(r.now, Claim{Tid: tid(next), Rank: ranks[next], Until: r.now.Add(time.Minute)})
 			}
 		}
 	}
 	r.run(time.Minute)
-	if got := r.got; got.called != places || got.abandoned != places/4 || got.admitted[ViaQueue] != places*3/4 {
-		t.Errorf("of %d places, a quarter abandoned: observed %d called, %d abandoned and %d admitted", places,
-			got.called, got.abandoned, got.admitted[ViaQueue])
+	if got := r.got; got.called != places || got.admitted[ViaQueue] != places-abandoned ||
+		got.abandoned < abandoned || got.abandoned > abandoned+2 {
+		t.Errorf("observed %d called, %d admitted and %d abandoned, want %d places with %d abandoned",
+			got.called, got.admitted[ViaQueue], got.abandoned, places, abandoned)
 	}
 }
 

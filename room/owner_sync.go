@@ -38,7 +38,9 @@ func (r *Room) Sync(now time.Time, p *Report) error {
 	}
 	if p.Edition == r.state.Edition {
 		idle := r.waiting(GroupMain)+r.waiting(GroupSlow) == 0
+		overtaken := r.overtakenTotals(e)
 		e.whole = r.mergeLines(e, p, same)
+		r.observeOvertaken(e, overtaken)
 		r.lobbyReport(e, p.Edge, &p.Lobby)
 		if idle && r.phase(at) == PhaseOpen {
 			r.moveFrontier(at) // the queue was empty, so call the new arrivals immediately

@@ -137,10 +137,11 @@ func (d *deployment) checkQueries(t *testing.T, board dashboard, selected map[st
 		for _, target := range p.Targets {
 			count++
 			key, expr := p.Title+"/"+target.LegendFormat, strings.NewReplacer(pairs...).Replace(target.Expr)
-			result := d.query(t, expr, start)
-			if len(result) == 0 && mayBeEmpty[key] == "" {
-				t.Errorf("%s returns no data: %s", key, expr)
-			}
+			var result []series
+			await(t, key+" returns data", func() (any, bool) { // the rate of a new series needs a second scrape
+				result = d.query(t, expr, start)
+				return expr, len(result) > 0 || mayBeEmpty[key] != ""
+			})
 			for _, label := range submatches(`\{\{(\w+)\}\}`, target.LegendFormat) {
 				if slices.ContainsFunc(result, func(s series) bool { return s.Metric[label] == "" }) {
 					t.Errorf("%s: a series lacks the legend's label %s", key, label)
