@@ -45,7 +45,7 @@ func TestCaddyfileErrorsShowTheCorrection(t *testing.T) {
 		"rate 0/s":                        "want a number over 0",
 		"rate 1,000":                      "write 1000",
 		"rate 0,500":                      "with a decimal point: write 0.500",
-		"title Spring tour":               `put a value with spaces in quotes: title "Spring tour"`,
+		"title Spring tour":               "got 2; put a value with spaces in quotes",
 		"max-active 5":                    "(did you mean max_active?)",
 	} {
 		check(site, line, want)
@@ -55,6 +55,17 @@ func TestCaddyfileErrorsShowTheCorrection(t *testing.T) {
 	}
 	for name := range new(App).subdirectives() {
 		check(site, name+" 1", name+" belongs in the waiting_room block of the global options, not in a site")
+	}
+}
+
+// Caddy expands {$KEYS} before parsing, so a key file in a variable becomes several arguments.
+func TestCaddyfileErrorsOmitKeys(t *testing.T) {
+	t.Parallel()
+	for _, line := range []string{"keys 1 current s3cret", "stockd 127.0.0.1:7301 {\nkey edge s3cret\n}"} {
+		_, err := (&edge{t: t}).adapt("{\nwaiting_room {\n" + line + "\n}\n}\nlocalhost\n")
+		if err == nil || !strings.Contains(err.Error(), "takes one argument") || strings.Contains(err.Error(), "s3cret") {
+			t.Errorf("%s: %v", line, err)
+		}
 	}
 }
 

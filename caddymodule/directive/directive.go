@@ -63,9 +63,8 @@ func Text(into *string) Reader {
 	return func(d *caddyfile.Dispenser) error {
 		name := d.Val()
 		args := d.RemainingArgs()
-		if len(args) > 1 {
-			return d.Errf("%s takes one argument, got %d; put a value with spaces in quotes: %[1]s %[3]q",
-				name, len(args), strings.Join(args, " "))
+		if len(args) > 1 { // the error omits the arguments, because they may be a secret
+			return d.Errf("%s takes one argument, got %d; put a value with spaces in quotes", name, len(args))
 		}
 		if len(args) == 0 || args[0] == "" {
 			return d.Errf("%s takes one argument, which must not be empty; got %d", name, len(args))
