@@ -92,8 +92,16 @@ func TestStandbyEdgeTakesOver(t *testing.T) {
 	}
 	standby.start("", config)
 	wantStatus(t, standby.fan().get("/.wr/v1/demo/health?owner=optional"), http.StatusServiceUnavailable)
+	awaitGauge := func(value string) {
+		standby.until("the standby gauge is "+value, func() bool {
+			return strings.Contains(standby.callAdmin("GET", "/metrics", "").text,
+				`ticketrush_room_standby{room="demo"} `+value)
+		})
+	}
+	awaitGauge("1")
 	active.kill()
 	standby.awaitHealth("", http.StatusOK)
+	awaitGauge("0")
 	f.edge = standby.edge // cookies do not depend on the port
 	if a := wantSite(t, f.get("/buy/")); a.Header.Get("Site-Tid") != tid || standby.room("granted") != 1.0 {
 		t.Errorf("at the standby the visitor is %s, and was %s", a.Header.Get("Site-Tid"), tid)

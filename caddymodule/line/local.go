@@ -24,6 +24,7 @@ type local struct {
 	host atomic.Pointer[host.Host] // nil until the lock is acquired and the journal is loaded
 	// Not guarded by mu: the host calls it while holding its own lock, which other code takes inside mu.
 	supplyFunc atomic.Pointer[func() *room.Supply]
+	standby    atomic.Bool // set while waiting for the storage lock
 	mu         sync.Mutex
 	config     RoomConfig
 	failed     error
@@ -160,9 +161,11 @@ func (l *local) serve(ctx context.Context, last *Journal) (*Journal, error) {
 				zap.Error(err))
 		}
 	}
+	l.standby.Store(true)
 	err := j.lock(here, func() {
 		log.Warn("waiting for the room's storage lock: another process holds it, or one crashed less than 10 seconds ago")
 	})
+	l.standby.Store(false)
 	if err != nil {
 		if here.Err() != nil && ctx.Err() == nil {
 			return nil, nil // the storage changed again

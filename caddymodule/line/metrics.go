@@ -19,7 +19,7 @@ var visitorMetrics = roommetrics.New(Metrics)
 var metrics = struct {
 	storeErrors, syncErrors, turnsEnded    *prometheus.CounterVec
 	inside, maxActive, waiting, rate, show *prometheus.GaugeVec
-	drawWaits, ownerReachable              *prometheus.GaugeVec
+	drawWaits, ownerReachable, standby     *prometheus.GaugeVec
 	clockBound, siteP99, open              *prometheus.GaugeVec
 	storeSeconds                           *prometheus.HistogramVec
 }{
@@ -31,6 +31,8 @@ var metrics = struct {
 		"Places that moved to the end of the queue after their turn expired.", "room"),
 	ownerReachable: gauge("ticketrush_room_owner_reachable",
 		"1 if this edge's last sync with the room's owner succeeded. At 0, the edge admits no visitors.", "room"),
+	standby: gauge("ticketrush_room_standby",
+		"1 while this edge waits for the room's storage lock, as a standby edge does.", "room"),
 	clockBound: gauge("ticketrush_room_clock_bound_seconds",
 		"Maximum error of this edge's estimate of the owner's clock, which limits the accuracy of arrival order.", "room"),
 	open: gauge("ticketrush_filter_open", "Places issued in the last ten minutes that are not settled yet.", "room"),
@@ -96,10 +98,14 @@ func (k *Room) deleteGauges() {
 
 // updateSyncMetrics exports the result of a sync. The caller holds the lock.
 func (k *Room) updateSyncMetrics(err error, now time.Time) {
-	reachable := 1.0
+	reachable, standby := 1.0, 0.0
 	if err != nil {
 		reachable = 0
 	}
+	if l, here := k.owner.(*local); here && l.standby.Load() {
+		standby = 1
+	}
+	metrics.standby.WithLabelValues(k.Name).Set(standby)
 	metrics.ownerReachable.WithLabelValues(k.Name).Set(reachable)
 	metrics.syncErrors.WithLabelValues(k.Name).Add(1 - reachable)
 	metrics.clockBound.WithLabelValues(k.Name).Set(k.edge.Bound(now) / 1000)
@@ -108,7 +114,9 @@ func (k *Room) updateSyncMetrics(err error, now time.Time) {
 // deleteAllGauges removes the gauges of a stopped room, whose last values would otherwise keep an alert firing.
 func (k *Room) deleteAllGauges() {
 	k.deleteGauges()
-	for _, g := range []*prometheus.GaugeVec{metrics.ownerReachable, metrics.clockBound, metrics.siteP99, metrics.open} {
+	for _, g := range []*prometheus.GaugeVec{
+		metrics.ownerReachable, metrics.standby, metrics.clockBound, metrics.siteP99, metrics.open,
+	} {
 		g.DeleteLabelValues(k.Name)
 	}
 }

@@ -116,8 +116,11 @@ groups:
 
   - name: ticketrush-rooms
     rules:
+      # A standby edge has no owner for as long as the active edge serves the room.
       - alert: TicketrushRoomOwnerUnreachable
-        expr: ticketrush_room_owner_reachable == 0
+        expr: |
+          ticketrush_room_owner_reachable == 0
+          unless (ticketrush_room_standby == 1 and on (job, room) ticketrush_room_owner_reachable == 1)
         for: 30s
         labels: { severity: critical }
         annotations:

@@ -217,6 +217,22 @@ tests:
           - labels: '{alertname="TicketrushRoomOwnerUnreachable", severity="critical", job="ticketrush-edge", instance="e1", room="tour"}'
             value: 1
 
+  - name: a standby edge fires only while no edge serves its room
+    interval: 15s
+    input_series:
+      - series: 'ticketrush_room_owner_reachable{job="ticketrush-edge", instance="e1", room="tour"}'
+        values: 1x19 stale
+      - { series: 'ticketrush_room_owner_reachable{job="ticketrush-edge", instance="e1", room="other"}', values: 1x40 }
+      - { series: 'ticketrush_room_owner_reachable{job="ticketrush-edge", instance="e2", room="tour"}', values: 0x40 }
+      - { series: 'ticketrush_room_standby{job="ticketrush-edge", instance="e2", room="tour"}', values: 1x40 }
+    promql_expr_test:
+      - { eval_time: 5m25s, expr: *firing }
+      - eval_time: 5m30s
+        expr: *firing
+        exp_samples:
+          - labels: '{alertname="TicketrushRoomOwnerUnreachable", severity="critical", job="ticketrush-edge", instance="e2", room="tour"}'
+            value: 1
+
   - name: a room's series disappears with its node
     interval: 15s
     input_series:
