@@ -4,6 +4,7 @@ import (
 	"context"
 	"net/http"
 	"os"
+	"path/filepath"
 	"strings"
 	"sync"
 	"testing"
@@ -82,6 +83,25 @@ func TestVisitorsLeaveARoomThatHasEnded(t *testing.T) {
 	r := rehearse(t.Context(), t, smallCrowd(3, edge.URL+"/buy/"))
 	if c := r.Totals; c.RoomEnded != 3 || c.Waiting != 0 || r.End != endCompleted || !r.warns("has ended") {
 		t.Errorf("end %s, totals %+v, warnings %q", r.End, c, r.Warnings)
+	}
+}
+
+func TestVisitorsStopUnlessAccountsAreOptional(t *testing.T) {
+	t.Parallel()
+	keys := filepath.Join(t.TempDir(), "account.jwks")
+	set := `{"keys":[{"kty":"oct","k":"` + strings.Repeat("abcd", 12) + `"}]}`
+	if err := os.WriteFile(keys, []byte(set), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	site := startSite(t, func(http.ResponseWriter, *http.Request) {})
+	edge := startRoom(t, "accounts "+keys+" {\nrequired\nsign_in /login\n}", site)
+	r := rehearse(t.Context(), t, smallCrowd(3, edge.URL+"/buy/"))
+	if c := r.Totals; c.NeedsAccount != 3 || c.Waiting != 0 || r.End != endCompleted || !r.warns("requires an account") {
+		t.Errorf("end %s, totals %+v, warnings %q", r.End, c, r.Warnings)
+	}
+	control(t, edge, "filter", `{"mode":"shadow","accounts":"optional"}`)
+	if c := rehearse(t.Context(), t, smallCrowd(3, edge.URL+"/buy/")).Totals; c.NeedsAccount != 0 || c.Completed != 3 {
+		t.Errorf("with optional accounts: totals %+v", c)
 	}
 }
 
