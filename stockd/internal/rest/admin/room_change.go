@@ -22,7 +22,9 @@ type roomChangeBody struct {
 	MaxActive *int      `json:"max_active,omitempty"`
 }
 
-func (b *roomChangeBody) changesMode() bool { return b.Action == "passthrough" || b.Action == "enforce" }
+func (b *roomChangeBody) changesMode() bool {
+	return b.Action == "passthrough" || b.Action == "enforce"
+}
 
 func (b *roomChangeBody) check() error {
 	var f problem.FieldErrors
