@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"ticketrush/client/transit"
@@ -56,6 +57,8 @@ type Client struct {
 	transport *http.Transport
 	routes    *Routes
 	nodes     ejections
+
+	keyRejected atomic.Bool // a node has rejected the key since the routes were last fetched
 
 	fetching sync.Mutex // serializes on-demand fetches of the routes
 	start    sync.Once

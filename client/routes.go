@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"net/http"
 	"net/url"
 	"slices"
@@ -208,8 +209,12 @@ const (
 	pollGrace = 500 * time.Millisecond
 )
 
+// pollLogInterval is the minimum time between two warnings about one node.
+const pollLogInterval = time.Minute
+
 // pollRoutes keeps the routes current by long-polling one node, and switches to another on errors.
 func (c *Client) pollRoutes() {
+	logged := map[string]time.Time{} // by source
 	for at := 0; c.stopped.Err() == nil; {
 		sources := c.sources()
 		ctx, cancel := context.WithTimeout(c.stopped, pollWait+pollGrace)
@@ -218,7 +223,11 @@ func (c *Client) pollRoutes() {
 		cancel()
 		wait := time.Duration(0)
 		if err != nil && c.stopped.Err() == nil {
-			c.cfg.Log.Warn("cannot fetch the routes from stockd", "from", sources[at%len(sources)], "error", err)
+			maps.DeleteFunc(logged, func(_ string, t time.Time) bool { return time.Since(t) >= pollLogInterval })
+			if source := sources[at%len(sources)]; logged[source].IsZero() {
+				logged[source] = time.Now()
+				c.cfg.Log.Warn("cannot fetch the routes from stockd", "from", source, "error", err)
+			}
 			if at++; at%len(sources) == 0 {
 				wait = 200 * time.Millisecond
 			}
@@ -260,36 +269,52 @@ func (c *Client) ensureRoutes(ctx context.Context) {
 	}
 }
 
+// fetch merges the routes of one node into the table.
 func (c *Client) fetch(ctx context.Context, source, since string, wait time.Duration) error {
+	d, err := c.getRoutes(ctx, source, since, wait)
+	if err == nil || errors.Is(err, ErrKeyRejected) {
+		c.keyRejected.Store(err != nil)
+	}
+	if err != nil {
+		return err
+	}
+	for _, addr := range c.routes.Merge(d) {
+		c.nodes.restore(addr) // a node that has just claimed a partition is reachable
+	}
+	return nil
+}
+
+// getRoutes requests a routes document from one node.
+func (c *Client) getRoutes(ctx context.Context, source, since string, wait time.Duration) (*RoutesDocument, error) {
 	query := url.Values{"since": {since}, "wait_ms": {fmt.Sprint(wait.Milliseconds())}}
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet,
 		"http://"+source+"/internal/v1/routes?"+query.Encode(), nil)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	req.Header.Set(KeyHeader, c.cfg.InternalKey)
 	resp, err := c.transport.RoundTrip(req)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	defer resp.Body.Close()
+	if resp.StatusCode == http.StatusUnauthorized {
+		return nil, ErrKeyRejected
+	}
 	if resp.StatusCode != http.StatusOK {
 		why, _ := io.ReadAll(io.LimitReader(resp.Body, 200))
-		return fmt.Errorf("the node responded with %s: %s", resp.Status, strings.TrimSpace(string(why)))
+		return nil, fmt.Errorf("the node responded with %s: %s", resp.Status, strings.TrimSpace(string(why)))
 	}
 	body, err := io.ReadAll(io.LimitReader(resp.Body, routesMax+1))
 	if err != nil {
-		return err
+		return nil, err
 	}
 	if len(body) > routesMax {
-		return errors.New("the routes are too large")
+		return nil, errors.New("the routes are too large")
 	}
 	var d RoutesDocument
 	if err := json.Unmarshal(body, &d); err != nil {
-		return fmt.Errorf("read the routes: %w", err)
+		return nil, fmt.Errorf("read the routes: %w", err)
 	}
-	for _, addr := range c.routes.Merge(&d) {
-		c.nodes.restore(addr) // a node that has just claimed a partition is reachable
-	}
-	return nil
+	return &d, nil
 }

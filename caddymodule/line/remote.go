@@ -68,6 +68,9 @@ func (r *remote) configure(config RoomConfig, log *zap.Logger) {
 func (r *remote) lastError() error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	if r.failed != nil && r.cluster.KeyRejected() {
+		return client.ErrKeyRejected
+	}
 	return r.failed
 }
 
@@ -138,7 +141,9 @@ func (r *remote) recordResult(err error) (news string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if errors.Is(err, host.ErrNotReady) {
-		err = errNotRegistered
+		if err = errNotRegistered; r.cluster.KeyRejected() {
+			err = client.ErrKeyRejected
+		}
 	}
 	if r.failed = err; err != nil {
 		news = err.Error()

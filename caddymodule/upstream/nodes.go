@@ -1,6 +1,7 @@
 package upstream
 
 import (
+	"context"
 	"crypto/sha256"
 	"errors"
 	"fmt"
@@ -8,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"time"
 
 	"github.com/caddyserver/caddy/v2"
 
@@ -76,6 +78,37 @@ type Cluster struct {
 func (c *Cluster) Release() error {
 	_, err := pool.Delete(c.ID)
 	return err
+}
+
+// NodeStatus is the result of a request to a configured node.
+type NodeStatus struct {
+	Error       string `json:"error,omitempty"`
+	KeyRejected bool   `json:"key_rejected,omitempty"`
+	InternalKey bool   `json:"internal_key,omitempty"` // the node accepts the key, and it is not an edge key
+}
+
+// probeTimeout is shorter than the default timeout of `stockd doctor`, which waits for the result.
+const probeTimeout = 3 * time.Second
+
+// ProbeNodes sends a request to each configured node of the clusters, and returns the results by address.
+func ProbeNodes(ctx context.Context, clusters []*Cluster) map[string]NodeStatus {
+	nodes, probed := map[string]NodeStatus{}, map[string]bool{}
+	for _, c := range clusters {
+		if probed[c.ID] {
+			continue
+		}
+		probed[c.ID] = true
+		ctx, cancel := context.WithTimeout(ctx, probeTimeout)
+		for addr, err := range c.ProbeSeeds(ctx) {
+			if err != nil {
+				nodes[addr] = NodeStatus{Error: err.Error(), KeyRejected: errors.Is(err, client.ErrKeyRejected)}
+			} else if nodes[addr] == (NodeStatus{}) { // keep the problem of another cluster with this address
+				nodes[addr] = NodeStatus{InternalKey: !c.UsesEdgeKey()}
+			}
+		}
+		cancel()
+	}
+	return nodes
 }
 
 // Connect returns the pooled client for nodes. The caller must call Release. The client dials only after its Start

@@ -77,7 +77,7 @@ func (s *serveCommand) Run(ctx context.Context, con console) error {
 		if err := serve.CheckSecrets(ctx, db, keys); err != nil {
 			return errors.Join(err, db.Close())
 		}
-		fmt.Fprintln(con.out, "the configuration is right, and Postgres answers")
+		fmt.Fprintln(con.out, "the configuration is valid, and Postgres is reachable")
 		return db.Close()
 	}
 	return serve.Run(ctx, c, keys, c.Logger(con.err))

@@ -92,8 +92,8 @@ func (n *Node) Ready() []string {
 		reasons = append(reasons, warning)
 	}
 	if starting {
-		reasons = append(reasons, fmt.Sprintf("partitions are on their way: %d of %d are served, %d are moving",
-			s.Serving, s.Wanted, s.Moving))
+		reasons = append(reasons, fmt.Sprintf("partitions are being balanced: the node serves %d, its share is %d, "+
+			"and %d are moving", s.Serving, s.Wanted, s.Moving))
 	}
 	return reasons
 }

@@ -16,6 +16,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"ticketrush/caddymodule/program"
 	"ticketrush/internal/pgtest"
@@ -224,18 +225,20 @@ func (d *deployment) report(args ...string) (r doctor.Report) {
 
 // process is a running program, which is killed when the test ends.
 type process struct {
-	d     *deployment
-	cmd   *exec.Cmd
-	log   string
-	done  chan struct{}
-	addrs []string // a node's API, internal and gossip address; an edge's site and admin socket
+	d       *deployment
+	cmd     *exec.Cmd
+	log     string
+	done    chan struct{}
+	started time.Time
+	addrs   []string // a node's API, internal and gossip address; an edge's site and admin socket
 }
 
 func (d *deployment) start(args ...string) *process {
 	log, err := os.CreateTemp(d.dir, "log")
 	check(d.t, err)
 	defer log.Close()
-	p := &process{d: d, cmd: d.command(args...), log: filepath.Base(log.Name()), done: make(chan struct{})}
+	p := &process{d: d, cmd: d.command(args...), log: filepath.Base(log.Name()), done: make(chan struct{}),
+		started: time.Now()}
 	p.cmd.Stdout, p.cmd.Stderr = log, log
 	check(d.t, p.cmd.Start())
 	go func() {
@@ -334,6 +337,7 @@ func (d *deployment) node(args ...string) *process {
 // edgeConfig is the variable part of a Caddyfile with the room "sale".
 type edgeConfig struct {
 	global, room string // the contents of the two waiting_room blocks
+	handler      string // default: a static response
 	options      string // other global options
 	storage      string // default: the edge's own
 	env          []string
@@ -341,7 +345,14 @@ type edgeConfig struct {
 
 // clustered returns the global settings of an edge that uses the first node and the given keys file.
 func (d *deployment) clustered(keys string) string {
-	return fmt.Sprintf("keys %s\nstockd http://%s {\nkey %s\n}", d.file(keys), d.addrs[1], d.file("internal"))
+	d.keys("edge", "internal", "--out", "edge.key")
+	return d.stockdOption(keys, "edge.key", d.addrs[1])
+}
+
+// stockdOption returns the global settings of an edge with the given keys file, key file and nodes.
+func (d *deployment) stockdOption(keys, key string, nodes ...string) string {
+	return fmt.Sprintf("keys %s\nstockd http://%s {\nkey %s\n}", d.file(keys), strings.Join(nodes, " http://"),
+		d.file(key))
 }
 
 // caddyfile writes a Caddyfile, and returns its path and the edge's addresses.
@@ -363,10 +374,10 @@ http://%s {
 waiting_room sale {
 %s
 }
-respond "the site"
+%s
 }
 `, d.file(name), d.file(cmp.Or(c.storage, name+".data")), c.options, c.global, site,
-		cmp.Or(c.room, "max_active 10")))
+		cmp.Or(c.room, "max_active 10"), cmp.Or(c.handler, `respond "the site"`)))
 	return d.file(name), []string{site, d.file(name + ".sock")}
 }
 

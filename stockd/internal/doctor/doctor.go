@@ -25,9 +25,9 @@ import (
 
 // Command holds the flags of `stockd doctor`.
 type Command struct {
-	Config          string        `type:"path" env:"STOCKD_CONFIG" placeholder:"FILE" help:"A node's configuration file. It leads to the ledger and to all nodes. Omit it to check only edges and sites."`
+	Config          string        `type:"path" env:"STOCKD_CONFIG" placeholder:"FILE" help:"The configuration file of the node on which the command runs. It leads to the ledger and to all nodes. Omit it to check only edges and sites."`
 	Edge            []string      `sep:"none" placeholder:"ADDRESS" help:"An edge's admin API: the path of its socket, or a URL such as http://localhost:2019. May be repeated."`
-	Site            []string      `sep:"none" placeholder:"URL" help:"A public https:// address whose certificate is checked. May be repeated."`
+	Site            []string      `sep:"none" placeholder:"URL" help:"A public URL. Its certificate and the status of a HEAD request are checked. May be repeated."`
 	EdgeConnections int           `default:"10000" placeholder:"N" help:"The number of connections that each edge must be able to keep open. Default: 10000."`
 	Timeout         time.Duration `default:"5s" placeholder:"DURATION" help:"The time limit of each probe, up to 5m. Default: 5s."`
 	Strict          bool          `help:"Exit with code 1 for warnings too."`
@@ -49,6 +49,9 @@ type examination struct {
 	secrets config.Secrets
 	local   *checkup.Settings // nil without a usable configuration
 	trust   *transit.Trust    // nil if the configuration has no TLS
+
+	ledgerDown  bool // Postgres is unreachable
+	gossipSplit bool // the nodes differ in a setting that gossip requires to be equal
 }
 
 // Execute runs the checks and prints the report. Its error carries the exit code.
@@ -102,6 +105,9 @@ func (c *Command) examine(ctx context.Context, environ []string) (*Report, error
 	}
 	edges = slices.DeleteFunc(edges, func(x *edge) bool { return x == nil })
 	e.compareEdges(edges)
+	if db != nil {
+		e.checkEvents(db, edges, len(edges) == len(edgeAddrs))
+	}
 	e.compareKeys(nodes, edges)
 	e.compareClocks(db, nodes, edges)
 	return e.report(c.Strict), nil
@@ -114,7 +120,8 @@ func (c *Command) validate(configured bool) error {
 	case c.EdgeConnections < 1:
 		return fmt.Errorf("--edge-connections %d: want a number above 0", c.EdgeConnections)
 	case !configured && len(c.Edge)+len(c.Site) == 0:
-		return errors.New("nothing to check: pass --config with a node's configuration, --edge or --site")
+		return errors.New("nothing to check: run the command on a node with --config /etc/ticketrush/stockd.toml, " +
+			"on an edge with --edge, or anywhere with --site")
 	}
 	return nil
 }
@@ -145,7 +152,8 @@ func (e *examination) readConfig(ctx context.Context, environ []string) {
 	if err != nil {
 		e.invalidConfig = true
 		for line := range strings.Lines(strings.TrimPrefix(err.Error(), "invalid configuration:\n")) {
-			e.addMessage(levelError, "settings", configSubject, strings.TrimSpace(line), fix)
+			problem, remedy := splitMessage(strings.TrimSpace(line), fix)
+			e.add(levelError, "settings", configSubject, problem, "Run stockd doctor on a node. If this is one: "+remedy)
 		}
 		return
 	}
@@ -168,6 +176,6 @@ func (e *examination) checkSettings(subject string, s *checkup.Settings) {
 	}
 	if s.Sandbox {
 		e.add(levelWarning, "settings", subject, "The sandbox is on, so anyone can get tickets without paying.",
-			"Set sandbox = false before a real sale.")
+			"Set sandbox = false before a real sale, and enable a payment provider (docs/own-shop/payments.md).")
 	}
 }

@@ -64,7 +64,7 @@ func TestMisbehavingServersDoNotStopTheCheck(t *testing.T) {
 	d := newDeployment(t)
 	silent := listen(t, func(net.Conn) { <-t.Context().Done() })
 	d.expect(d.doctor("--timeout", "100ms", "--edge", silent, "--site", "https://"+silent),
-		"no response within 100ms", "unreachable (certificates)", "exit code 3")
+		"no response within 100ms", "unreachable (site)", "exit code 3")
 
 	var contacted atomic.Bool
 	other := listen(t, func(net.Conn) { contacted.Store(true) })
@@ -85,11 +85,14 @@ func TestInvalidInputIsRejected(t *testing.T) {
 	t.Parallel()
 	d := newDeployment(t)
 	for want, args := range map[string][]string{
-		"nothing to check":     {},
+		"on a node with":       {},
 		"--timeout 0s":         {"--timeout", "0s", "--edge", d.file("x")},
 		"--edge-connections 0": {"--edge-connections", "0", "--edge", d.file("x")},
 		"--edge: want":         {"--edge", "http://admin:" + password + "@" + freeport.Addr()},
-		"--site: want":         {"--site", "http://" + freeport.Addr()},
+		"contains credentials": {"--site", "http://admin:" + password + "@" + freeport.Addr()},
+		"does not start with":  {"--site", "localhost"},
+		"has no host":          {"--site", "https:///"},
+		"is malformed":         {"--site", "http://%"},
 		"missing.toml":         {"--config", "missing.toml"},
 	} {
 		d.expect(d.doctor(args...), want, "exit code 2")

@@ -45,6 +45,25 @@ type edge struct {
 	Keys        []string            `json:"keys"`         // fingerprints, the signing key's first
 	ForwardAuth map[string][]string `json:"forward_auth"` // fixes, by room
 	Captcha     map[string]string   `json:"captcha"`      // the latest warning, by room
+	Events      map[string]string   `json:"events"`       // the option event, by room
+	Nodes       map[string]edgeNode `json:"nodes"`        // by configured address
+}
+
+// edgeNode is the result of an edge's request to one of its configured nodes.
+type edgeNode struct {
+	Error       string `json:"error"`
+	KeyRejected bool   `json:"key_rejected"`
+	InternalKey bool   `json:"internal_key"`
+}
+
+// isCutOff reports whether the edge has configured nodes, and all of them fail.
+func (x *edge) isCutOff() bool {
+	for _, n := range x.Nodes {
+		if n.Error == "" {
+			return false
+		}
+	}
+	return len(x.Nodes) > 0
 }
 
 type edgeRoom struct {
@@ -87,6 +106,7 @@ func (e *examination) checkEdge(ctx context.Context, addr edgeAddr) *edge {
 			"The edge runs an older version, whose keys and forward-auth errors cannot be checked.",
 			"Upgrade it (docs/operate/upgrade.md).")
 	}
+	e.checkEdgeNodes(x)
 	for _, r := range x.Rooms {
 		e.checkRoom(x, r)
 		if err == nil {
@@ -106,6 +126,26 @@ func (e *examination) checkEdge(ctx context.Context, addr edgeAddr) *edge {
 func (e *examination) addEdgeError(x *edge, err error) {
 	e.add(levelUnreachable, "rooms", x.subject, err.Error(), "Start the edge, and pass the address of its admin API, "+
 		"not of a site. Its socket needs root or the edge's user, and a URL needs the host that the option admin names.")
+}
+
+// checkEdgeNodes reports a wrong key, and the configured nodes that the edge cannot use.
+func (e *examination) checkEdgeNodes(x *edge) {
+	const keyFix = "Give the edge the edge.key that stockd keys edge derives from the nodes' internal key, and reload it."
+	level := levelUnreachable // one node is enough to discover the others
+	if x.isCutOff() {
+		level = levelError
+	}
+	for addr, n := range x.Nodes {
+		switch {
+		case n.KeyRejected:
+			e.add(levelError, "keys", x.subject, "The nodes reject the edge's key.", keyFix)
+		case n.InternalKey:
+			e.add(levelWarning, "keys", x.subject, "The edge has the internal key, which gives it a node's rights.", keyFix)
+		case n.Error != "":
+			e.add(level, "cluster", x.subject, "The edge cannot use the stockd address "+addr+": "+n.Error,
+				"Start that node, or correct the Caddyfile: stockd lists the nodes' internal_addr (port 7301 by default).")
+		}
+	}
 }
 
 // checkRoom reports a room in passthrough, and the errors of its CAPTCHA and its forward-auth proxy.
@@ -200,9 +240,12 @@ func (e *examination) compareEdges(edges []*edge) {
 	}
 	for _, x := range edges {
 		for _, r := range x.Rooms {
+			if r.Owner == "stockd" && x.isCutOff() {
+				continue // checkEdgeNodes has reported the cause
+			}
 			if standby := r.Owner == "edge" && owners[r.Room] != nil; !r.Ready && !standby {
 				e.add(levelError, "rooms", x.subject, "Room "+r.Room+" is not ready: "+cmp.Or(r.Error, "it is starting"),
-					"Check the edge's stockd addresses, edge key and room keys. If it is a standby, pass the active edge too.")
+					e.notReadyFix("Check the edge's room keys and its log. If it is a standby, pass the active edge too."))
 			}
 		}
 	}

@@ -26,6 +26,8 @@ type ledgerState struct {
 	standbys    int64
 	server      db.ConnectionLimitRow
 	limits      db.UserLimitsRow
+	events      []db.EventListRow
+	rooms       []string // the rooms that edges have registered
 }
 
 // checkLedger checks the Postgres primary and the ledger in it. It returns nil if it could not read all of the state.
@@ -53,6 +55,7 @@ func (e *examination) checkLedger(ctx context.Context) *ledgerState {
 		func(ctx context.Context) error { return e.checkReplication(ctx, l, state) },
 		func(ctx context.Context) error { return e.checkIdentity(ctx, l, state) },
 		func(ctx context.Context) error { return e.readLedgerState(ctx, l, state) },
+		func(ctx context.Context) error { return readEvents(ctx, l, state) },
 	} {
 		ctx, cancel := context.WithTimeout(ctx, e.Timeout)
 		err := step(ctx)
@@ -67,6 +70,7 @@ func (e *examination) checkLedger(ctx context.Context) *ledgerState {
 
 func (e *examination) addLedgerError(err error) {
 	if errors.Is(err, ledger.ErrUnavailable) || errors.Is(err, context.DeadlineExceeded) {
+		e.ledgerDown = true
 		e.add(levelUnreachable, "postgres", ledgerSubject, err.Error(),
 			"Start Postgres, or correct the setting postgres (STOCKD_POSTGRES).")
 		return

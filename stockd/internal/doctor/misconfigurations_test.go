@@ -13,6 +13,7 @@ import (
 	"net/url"
 	"os/exec"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -48,7 +49,8 @@ func (p *process) expectExit(code int, texts ...string) {
 
 func TestMisconfigurationsAreReported(t *testing.T) {
 	t.Parallel()
-	for _, table := range [][]misconfiguration{postgresMistakes, nodeMistakes, edgeMistakes, typingMistakes()} {
+	for _, table := range [][]misconfiguration{postgresMistakes, nodeMistakes, edgeMistakes, saleMistakes,
+		typingMistakes()} {
 		for _, m := range table {
 			t.Run(m.name, func(t *testing.T) {
 				t.Parallel()
@@ -184,6 +186,23 @@ var nodeMistakes = []misconfiguration{
 		d.expect(second.output(), `level=WARN msg="`+noSeed)
 		d.expect(d.doctor(), "The gossip seed "+d.addrs[1]+" does not answer", "Gossip does not reach n2", "exit code 1")
 	}},
+	{"seed that is down", func(d *deployment) {
+		seed := freeport.Addr()
+		d.withLedger().node("STOCKD_JOIN=" + seed)
+		d.expect(d.doctor(), "unreachable (cluster): seed "+seed, "exit code 3")
+	}},
+	{"different gossip keys", func(d *deployment) {
+		d.withLedger().node()
+		d.keys("gossip", "--out", "gossip")
+		d.startNode("STOCKD_GOSSIP_KEY_FILE=gossip").awaitLog("a session was opened")
+		if r := d.report(); len(r.Findings) != 1 || !strings.Contains(r.Findings[0].Problem, "gossip_key_file") {
+			d.t.Errorf("want the gossip key as the only finding: %+v", r.Findings)
+		}
+	}},
+	{"a node's configuration on another machine", func(d *deployment) {
+		d.withLedger()
+		d.expect(d.doctor("STOCKD_SECRETS_FILE=missing"), "Fix: Run stockd doctor on a node", "exit code 2")
+	}},
 	{"node on another ledger", func(d *deployment) {
 		d.withLedger().node()
 		other := newDeployment(d.t).withLedger()
@@ -230,6 +249,40 @@ var edgeMistakes = []misconfiguration{
 			return strings.Contains(out, "stockd and this edge have different keys")
 		})
 		d.expect(out, "Room sale is not ready", "and [edge "+edge.addrs[1]+"]", "exit code 1")
+	}},
+	{"wrong edge key", func(d *deployment) {
+		d.withLedger().node()
+		d.keys("internal", "--out", "other")
+		d.keys("edge", "other", "--out", "other.key")
+		edge := d.startEdge(edgeConfig{global: d.stockdOption("room", "other.key", d.addrs[1])})
+		edge.awaitLog(`"why":"the nodes reject the edge's key`)
+		d.expect(d.doctor("--edge", edge.addrs[1]), "The nodes reject the edge's key", "stockd keys edge",
+			"errors: 1, unreachable: 0, warnings: 0")
+		if n := strings.Count(edge.output(), "cannot fetch the routes"); n > 1+int(time.Since(edge.started).Minutes()) {
+			d.t.Errorf("the log has %d warnings, want one per minute", n)
+		}
+	}},
+	{"API port at the edge, internal key as the edge key", func(d *deployment) {
+		d.withLedger().node()
+		closed := freeport.Addr()
+		edge := d.edge(edgeConfig{global: d.stockdOption("room", "internal", d.addrs[0], closed, d.addrs[1])})
+		d.expect(d.doctor("--edge", edge.addrs[1]), "cannot use the stockd address "+d.addrs[0],
+			"cannot use the stockd address "+closed, "a node's rights", "errors: 0, unreachable: 2, warnings: 1")
+		edge = d.startEdge(edgeConfig{global: d.stockdOption("room", "internal", d.addrs[0])})
+		d.expect(d.doctor("--edge", edge.addrs[1]), "port 7301", "errors: 1, unreachable: 0, warnings: 0")
+	}},
+	{"Postgres is down, so the room is not ready", func(d *deployment) {
+		server, err := startServer(d.t.Context())
+		check(d.t, err)
+		stop := sync.OnceValue(server.Close)
+		defer stop()
+		d.withLedgerOn(server).node()
+		check(d.t, stop())
+		r := d.report("--edge", d.startEdge(edgeConfig{global: d.clustered("room")}).addrs[1])
+		if n := len(r.Findings); n < 2 || r.Findings[0].Check != "postgres" || r.Findings[n-1].Check != "rooms" ||
+			!strings.Contains(r.Findings[n-1].Fix, "Postgres") {
+			d.t.Errorf("want Postgres first, and the room last as its consequence: %+v", r.Findings)
+		}
 	}},
 	{"untrusted proxy, forward auth at the site, few files", func(d *deployment) {
 		edge := d.edge(edgeConfig{env: []string{"FILES=1024"}})
@@ -287,6 +340,34 @@ var edgeMistakes = []misconfiguration{
 			}})
 		defer shifted.Close()
 		d.expect(d.withLedger().doctor("--edge", shifted.URL), "error (clocks)", "behind the ledger's", "NTP")
+	}},
+}
+
+var saleMistakes = []misconfiguration{
+	{"misspelled room and event, no payment provider", func(d *deployment) {
+		d.withLedger().sql(`WITH chart AS (INSERT INTO ledger.charts(uid, name, digest, body)
+			VALUES (gen_random_uuid(), 'hall', sha256(''), '') RETURNING id)
+			INSERT INTO ledger.events(uid, slug, name, chart, state, starts_at, currency, room, hold_ttl_s, max_hold_ttl_s,
+				limit_tid, limit_account, limit_document)
+			SELECT gen_random_uuid(), 'tour', 'Tour', id, 'on_sale', now() + '1 day', 'EUR', 'sales', 60, 60, 0, 0, 0
+			FROM chart`)
+		const noProvider, noRoom = "No payment provider is enabled", "room sales, which none of the checked edges has"
+		d.expect(d.doctor(), noProvider, "room sales, which no edge has registered", "warnings: 2")
+		d.expect(d.doctor("--edge", d.edge(edgeConfig{room: "max_active 10\nevent tuor"}).addrs[1]),
+			"error (events): event tour", noRoom, "names the event tuor, which does not exist", "exit code 1")
+
+		d.sql("UPDATE ledger.events SET room = 'sale'")
+		out := d.doctor("STOCKD_SANDBOX=true", "--edge", d.edge(edgeConfig{room: "max_active 10\nevent tour"}).addrs[1])
+		if strings.Contains(out, "(events)") || strings.Contains(out, noProvider) {
+			d.t.Errorf("a correct event is reported:\n%s", out)
+		}
+	}},
+	{"stopped shop", func(d *deployment) {
+		edge := d.edge(edgeConfig{room: "max_active 10\nprotect /buy/*", handler: "reverse_proxy " + freeport.Addr()})
+		site := "http://" + edge.addrs[0]
+		d.expect(d.doctor("--site", site), "error (site)", "status 502", "Start the shop", "exit code 1")
+		// The room responds for a protected page, and its status is no failure.
+		d.expect(d.doctor("--site", site+"/buy/x"), "no findings")
 	}},
 }
 

@@ -106,6 +106,7 @@ func (e *examination) fetchReport(ctx context.Context, n *node) {
 // checkNodes checks each node, and compares them. The state is nil if the ledger could not be read.
 func (e *examination) checkNodes(all []*node, state *ledgerState) {
 	nodes := slices.DeleteFunc(slices.Clone(all), func(n *node) bool { return !n.responded })
+	e.compareSettings(nodes)
 	for _, n := range nodes {
 		e.checkNode(n)
 		e.checkMembership(n, nodes)
@@ -124,6 +125,10 @@ func (e *examination) checkNodes(all []*node, state *ledgerState) {
 		e.add(levelWarning, "versions", "nodes", "The nodes run different versions: "+versions.withValues()+".",
 			"Finish the upgrade before the sale (docs/operate/upgrade.md).")
 	}
+}
+
+// compareSettings reports the settings that must be equal on all nodes and are not.
+func (e *examination) compareSettings(nodes []*node) {
 	for setting, value := range e.local.Shared {
 		values := groups{value: {configSubject}}
 		for _, n := range nodes {
@@ -135,19 +140,26 @@ func (e *examination) checkNodes(all []*node, state *ledgerState) {
 			e.add(levelError, "settings", "nodes", "These groups differ in "+setting+": "+values.String()+".",
 				"Use the same on all nodes, and restart those whose configuration has changed.")
 		}
+		if setting == "gossip_key_file" || setting == "cluster" {
+			e.gossipSplit = e.gossipSplit || slices.ContainsFunc(nodes, func(n *node) bool {
+				return n.Shared[setting] != nodes[0].Shared[setting]
+			})
+		}
 	}
 }
 
 // checkNode reports the problems that a node's report shows by itself.
 func (e *examination) checkNode(n *node) {
 	e.checkSettings(n.subject(), &n.Settings)
-	if len(n.NotReady) > 0 {
+	if len(n.NotReady) > 0 && !e.gossipSplit {
 		e.add(levelError, "cluster", n.subject(), "The node is not ready: "+strings.Join(n.NotReady, ", and ")+".",
-			"If it has just started, run the check again. Otherwise see its log.")
+			e.notReadyFix("If it has just started, run the check again. Otherwise see its log."))
 	}
 	for _, seed := range n.UnansweredSeeds {
-		e.add(levelWarning, "cluster", n.subject(), "The gossip seed "+seed+" does not answer.",
-			"Start that node, or correct join: it lists the nodes' gossip_addr.")
+		if !e.gossipSplit {
+			e.add(levelUnreachable, "cluster", "seed "+seed, "The gossip seed "+seed+" does not answer.",
+				"Start that node, or correct join: it lists the nodes' gossip_addr.")
+		}
 	}
 	if fitting, warning := conns.Within(n.ConnectionsMax, n.FilesMax); fitting < n.ConnectionsMax {
 		e.addMessage(levelWarning, "files", n.subject(), warning+", or lower connections_max", "")
@@ -155,6 +167,14 @@ func (e *examination) checkNode(n *node) {
 	for _, alarm := range n.Alarms {
 		e.add(levelError, "services", n.subject(), alarm.Text, alarm.Fix)
 	}
+}
+
+// notReadyFix returns the fix for a node or room that is not ready. Neither can be ready without the ledger.
+func (e *examination) notReadyFix(fix string) string {
+	if e.ledgerDown {
+		return "Make Postgres reachable first, and run the check again."
+	}
+	return fix
 }
 
 // checkMembership reports the running nodes that n does not see in gossip, and those that have its name.
@@ -168,7 +188,7 @@ func (e *examination) checkMembership(n *node, nodes []*node) {
 			missing = append(missing, other.Node)
 		}
 	}
-	if len(missing) > 0 {
+	if len(missing) > 0 && !e.gossipSplit {
 		e.add(levelError, "cluster", n.subject(), "Gossip does not reach "+strings.Join(missing, ", ")+".",
 			"Set join to the other nodes' gossip_addr, and open that port for TCP and UDP.")
 	}

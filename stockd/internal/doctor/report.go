@@ -21,7 +21,18 @@ const (
 	levelWarning     = "warning"     // may be intended
 )
 
-var levelOrder = []string{levelError, levelUnreachable, levelWarning}
+// checkOrder lists the checks so that causes precede their symptoms.
+var checkOrder = []string{"postgres", "keys", "settings", "replication", "connections", "versions", "certificates",
+	"clocks", "files", "cluster", "proxies", "services", "rooms", "events", "site"}
+
+// rank returns a finding's position in the report. Warnings come last.
+func (f Finding) rank() int {
+	rank := slices.Index(checkOrder, f.Check)
+	if f.Level == levelWarning {
+		rank += len(checkOrder)
+	}
+	return rank
+}
 
 // Report is the result of a run, and the format of the JSON output.
 type Report struct {
@@ -78,12 +89,17 @@ var remedyStart = regexp.MustCompile(`; |\. (Set )`)
 
 // addMessage records an error or warning of another package. The fallback is the fix if the message has no remedy.
 func (f *findings) addMessage(level, check, subject, message, fallback string) {
+	problem, fix := splitMessage(message, fallback)
+	f.add(level, check, subject, problem, fix)
+}
+
+// splitMessage returns a message's problem, and its remedy or else the fallback.
+func splitMessage(message, fallback string) (problem, fix string) {
 	at := remedyStart.FindStringIndex(message)
 	if at == nil {
-		f.add(level, check, subject, message, fallback)
-		return
+		return message, fallback
 	}
-	f.add(level, check, subject, message[:at[0]]+".", sentence(message[at[0]+2:]))
+	return message[:at[0]] + ".", sentence(message[at[0]+2:])
 }
 
 // sentence capitalizes text and ends it with a period.
@@ -115,7 +131,7 @@ func sanitize(text string) string {
 	return fmt.Sprintf("%.*s", textMax, strings.TrimSpace(text))
 }
 
-// report sorts the findings by level, and derives the exit code.
+// report sorts the findings by rank, and derives the exit code.
 func (f *findings) report(strict bool) *Report {
 	r := &Report{Checked: append([]Component{}, f.checked...), Findings: append([]Finding{}, f.list...)}
 	slices.SortFunc(r.Checked, func(a, b Component) int { return cmp.Compare(a.Subject, b.Subject) })
@@ -123,8 +139,7 @@ func (f *findings) report(strict bool) *Report {
 		slices.Sort(x.Subjects)
 	}
 	slices.SortFunc(r.Findings, func(a, b Finding) int {
-		return cmp.Or(slices.Index(levelOrder, a.Level)-slices.Index(levelOrder, b.Level), cmp.Compare(a.Check, b.Check),
-			slices.Compare(a.Subjects, b.Subjects), cmp.Compare(a.Problem, b.Problem))
+		return cmp.Or(a.rank()-b.rank(), slices.Compare(a.Subjects, b.Subjects), cmp.Compare(a.Problem, b.Problem))
 	})
 	switch {
 	case f.invalidConfig:
