@@ -14,7 +14,7 @@ type siteCommand struct {
 	Event    string `default:"arena" help:"The event on sale (${default})."`
 	Title    string `help:"Title shown until the event has loaded."`
 	Account  string `placeholder:"PATH" help:"Path on your site that returns the signed-in user's account token. Default: no accounts."`
-	API      string `name:"api" placeholder:"URL" help:"URL at which this process reaches the API, such as http://127.0.0.1:7101. Without it, the shop requires JavaScript."`
+	API      string `name:"api" placeholder:"URL,..." help:"URLs of the nodes' API, such as http://127.0.0.1:7101, separated by commas. When one fails, the shop uses the next. Without this flag, the shop requires JavaScript."`
 	SignIn   string `placeholder:"PATH" help:"Path of your sign-in page. It receives the return address as ?return=."`
 	Provider string `default:"sandbox" help:"The payment provider, such as stripe (${default})."`
 }

@@ -8,6 +8,7 @@ import (
 	"net"
 	"net/http"
 	"os"
+	"strings"
 	"sync"
 	"time"
 
@@ -164,8 +165,12 @@ func (d *Demo) startSite(ctx context.Context) error {
 	}
 	d.site = &http.Server{Handler: d.options.Site, ReadHeaderTimeout: 10 * time.Second}
 	if d.site.Handler == nil {
+		var urls []string
+		for i := range d.options.Nodes {
+			urls = append(urls, "http://"+d.nodeAddr(i, d.ports.API))
+		}
 		d.site.Handler = site.Handler(site.Config{Room: d.options.Room, Event: d.options.Event,
-			API: "http://" + d.nodeAddr(0, d.ports.API)})
+			API: strings.Join(urls, ",")})
 	}
 	d.watching.Go(func() {
 		if err := d.site.Serve(l); !errors.Is(err, http.ErrServerClosed) {

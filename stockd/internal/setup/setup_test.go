@@ -94,6 +94,16 @@ func TestSecretsArePrivate(t *testing.T) {
 	}
 }
 
+func TestShopUsesAllNodes(t *testing.T) {
+	t.Parallel()
+	c := example(t)
+	execute(t, c)
+	want := " --api http://10.0.0.11:7101,http://10.0.0.12:7101,http://10.0.0.13:7101\n"
+	if unit := snapshot(t, c.Out)[shopUnit]; !strings.Contains(unit, want) {
+		t.Errorf("the unit lacks %q:\n%s", want, unit)
+	}
+}
+
 func TestGuideMatchesOutput(t *testing.T) {
 	t.Parallel()
 	c := example(t)

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
-	"io"
 	"net/http"
 	"time"
 
@@ -14,7 +13,6 @@ import (
 const (
 	eventTTL     = 5 * time.Second
 	eventTimeout = 2 * time.Second
-	responseMax  = 1 << 20 // maximum size of an API response, in bytes
 )
 
 // event holds the event's fields that are rendered on the server.
@@ -68,16 +66,8 @@ func (s *shop) currentSnapshot(ctx context.Context) *snapshot {
 func (s *shop) fetchEvent(ctx context.Context) (e event, ok bool) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), eventTimeout)
 	defer cancel()
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, s.cfg.API+"/v1/events/"+s.cfg.Event, nil)
-	if err != nil {
-		return e, false
-	}
-	resp, err := s.client.Do(request)
-	if err != nil {
-		return e, false
-	}
-	defer resp.Body.Close()
-	e.Document, err = io.ReadAll(io.LimitReader(resp.Body, responseMax))
-	ok = err == nil && resp.StatusCode == http.StatusOK && json.Unmarshal(e.Document, &e) == nil
+	res, err := s.api.do(ctx, apiRequest{path: "/v1/events/" + s.cfg.Event})
+	e.Document = res.body
+	ok = err == nil && res.status == http.StatusOK && json.Unmarshal(e.Document, &e) == nil
 	return e, ok
 }

@@ -41,6 +41,7 @@ func TestEventCacheRefreshesAfterTTL(t *testing.T) {
 		{`{"name":"Second"}`, eventTTL, "Second"},
 	} {
 		s.cfg.API, s.refreshedAt = stubAPI(t, map[string]string{"/v1/events/aurora": c.doc}, nil), time.Now().Add(-c.age)
+		s.api = newAPIClient(s.cfg)
 		if got := s.currentSnapshot(t.Context()).view.Title; got != c.want {
 			t.Errorf("%+v: the title is %q", c, got)
 		}

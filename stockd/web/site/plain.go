@@ -1,10 +1,8 @@
 package site
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
-	"io"
 	"net/http"
 	"regexp"
 	"strconv"
@@ -100,21 +98,21 @@ func (s *shop) callAPI(w http.ResponseWriter, r *http.Request, path, key, token 
 		return unavailable
 	}
 	for {
-		status, header, text, err := s.send(ctx, r, path, key, token, payload)
+		res, err := s.api.do(ctx, apiRequest{path, key, visitorHeader(r, token), payload})
 		if err != nil {
 			return unavailable
 		}
-		if status/100 == 2 {
-			forwardCookies(w, header)
-			if json.Unmarshal(text, into) != nil {
+		if res.status/100 == 2 {
+			forwardCookies(w, res.header)
+			if json.Unmarshal(res.body, into) != nil {
 				return unavailable
 			}
 			return nil
 		}
-		wait, err := strconv.Atoi(header.Get("X-Stockd-Retry-After-Ms"))
+		wait, err := strconv.Atoi(res.header.Get(retryHeader))
 		if err != nil {
 			problem := &problemDoc{}
-			if json.Unmarshal(text, problem) != nil || problem.Type == "" || status >= http.StatusInternalServerError {
+			if json.Unmarshal(res.body, problem) != nil || problem.Type == "" || res.status >= http.StatusInternalServerError {
 				return unavailable
 			}
 			return problem
@@ -139,38 +137,22 @@ func forwardCookies(w http.ResponseWriter, from http.Header) {
 	}
 }
 
-// send makes a single API request with the visitor's cookies, pass and forwarding headers.
-func (s *shop) send(ctx context.Context, r *http.Request, path, key, token string, body []byte) (
-	status int, header http.Header, text []byte, err error,
-) {
-	method := http.MethodPost
-	if key == "" {
-		method, body = http.MethodGet, nil
-	}
-	out, err := http.NewRequestWithContext(ctx, method, s.cfg.API+path, bytes.NewReader(body))
-	if err != nil {
-		return 0, nil, nil, err
-	}
-	out.Header = http.Header{"Content-Type": {"application/json"}, "Idempotency-Key": {key}}
+// visitorHeader returns the headers of an API request, with the visitor's cookies, pass and forwarding headers.
+func visitorHeader(r *http.Request, token string) http.Header {
+	header := http.Header{"Content-Type": {"application/json"}}
 	for _, name := range []string{"Cookie", "X-Wr-Pass", "X-Forwarded-For", "X-Forwarded-Proto"} {
 		if value := r.Header.Get(name); value != "" {
-			out.Header.Set(name, value)
+			header.Set(name, value)
 		}
 	}
 	if code := strings.Join(strings.Fields(r.PostFormValue("code")), ""); code != "" {
-		out.Header.Set("X-Sale-Code", code)
+		header.Set("X-Sale-Code", code)
 	}
 	if token != "" {
-		out.Header.Set("X-Hold-Token", token)
-		out.Header.Set("X-Order-Token", token)
+		header.Set("X-Hold-Token", token)
+		header.Set("X-Order-Token", token)
 	}
-	resp, err := s.client.Do(out)
-	if err != nil {
-		return 0, nil, nil, err
-	}
-	defer resp.Body.Close()
-	text, err = io.ReadAll(io.LimitReader(resp.Body, responseMax))
-	return resp.StatusCode, resp.Header, text, err
+	return header
 }
 
 // plainHandler returns a handler for one step of the checkout without JavaScript. The handler limits the request's

@@ -3,6 +3,7 @@ package site
 import (
 	"cmp"
 	"embed"
+	"log/slog"
 	"net/http"
 	"sync"
 	"sync/atomic"
@@ -26,10 +27,13 @@ type Config struct {
 	// it is empty, accounts are disabled. SignIn is the URL of the sign-in page; the shop appends its own URL as ?return=.
 	Account, SignIn string
 	// API is the base URL at which this server reaches the API, such as http://127.0.0.1:7101. It enables server-side
-	// rendering of the event and checkout without JavaScript. If it is empty, the shop requires JavaScript.
+	// rendering of the event and checkout without JavaScript. If it is empty, the shop requires JavaScript. With
+	// several URLs, separated by commas, the shop switches to the next when one fails.
 	API string
 	// Provider is the payment provider's name, as configured on the nodes. Default: sandbox.
 	Provider string
+	// Log receives failures of API requests. Default: slog.Default().
+	Log *slog.Logger
 }
 
 // page pairs a template with the translations that its script needs.
@@ -80,7 +84,7 @@ func newSnapshot(cfg Config, e event) *snapshot {
 
 type shop struct {
 	cfg    Config
-	client http.Client
+	api    *apiClient
 	latest atomic.Pointer[snapshot]
 
 	refreshMu   sync.Mutex
@@ -94,7 +98,7 @@ const goodsMessage = "This storefront sells tickets, but its event is a sale of 
 // Handler returns the storefront's HTTP handler. It panics if an embedded file is invalid, which the tests rule out.
 func Handler(cfg Config) http.Handler {
 	cfg.Provider = cmp.Or(cfg.Provider, "sandbox")
-	s := &shop{cfg: cfg}
+	s := &shop{cfg: cfg, api: newAPIClient(cfg)}
 	s.latest.Store(newSnapshot(cfg, event{}))
 	mux := http.NewServeMux()
 	for route, p := range pages {
