@@ -38,7 +38,7 @@ func (s *Summary) computeVerdict() {
 	check("counts add up", s.After.Free+s.After.Held+s.After.Sold == s.After.Capacity && !s.After.Stale,
 		"free %d + held %d + sold %d against %d places; stale: %v", s.After.Free, s.After.Held, s.After.Sold,
 		s.After.Capacity, s.After.Stale)
-	check("no answer that the contract does not have", total(s.Faults) == 0, "%s", countsText(s.Faults))
+	check("no unexpected responses", total(s.Faults) == 0, "%s", countsText(s.Faults))
 	if s.MaxActive > 0 {
 		check("never more people inside than slots", s.Inside <= s.MaxActive, "%d inside, %d slots", s.Inside, s.MaxActive)
 	}

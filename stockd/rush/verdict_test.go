@@ -40,7 +40,7 @@ func TestEveryMismatchFailsTheVerdict(t *testing.T) {
 		"counts that do not add up": {func(s *Summary) { s.After.Held = 1 }, "counts add up"},
 		"counts that are stale":     {func(s *Summary) { s.After.Stale = true }, "counts add up"},
 		"a response outside the contract": {func(s *Summary) { s.Faults = []Count{{"500 internal", 1}} },
-			"no answer that the contract does not have"},
+			"no unexpected responses"},
 		"too many inside": {func(s *Summary) { s.Inside = 6 }, "never more people inside than slots"},
 		"something left": {func(s *Summary) {
 			s.After.Sold, s.After.Free = 19, 1
