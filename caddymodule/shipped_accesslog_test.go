@@ -23,7 +23,7 @@ func TestAccessLogHasNoTokens(t *testing.T) {
 	}
 	headers := []string{"User-Agent", "somebody"}
 	for _, name := range []string{"X-Hold-Token", "X-Order-Token", "X-Ticket-Token", "X-Account-Token",
-		"Authorization", "Cookie"} {
+		"X-Wr-Pass", "X-Sale-Code", "Authorization", "Cookie"} {
 		headers = append(headers, name, "hunter2="+name)
 	}
 	e.fan().do("GET", "/v1/orders/1", "", headers...)

@@ -96,8 +96,9 @@ func (n StockdNodes) resolve() (c client.Config, err error) {
 // RoundTrip forwards the request to stockd with the client IP that Caddy has determined, including behind trusted
 // proxies. Unless a room has handled the request, it removes the visitor ID header X-Wr-Tid, which the client could
 // have forged.
-func (t *Transport) RoundTrip(r *http.Request) (*http.Response, error) {
-	r = r.Clone(r.Context())
+func (t *Transport) RoundTrip(logged *http.Request) (*http.Response, error) {
+	r := logged.Clone(logged.Context())
+	redactForLog(logged)
 	if ip, ok := caddyhttp.GetVar(r.Context(), caddyhttp.ClientIPVarKey).(string); ok && ip != "" {
 		r.Header.Set("X-Forwarded-For", ip)
 	}
@@ -107,7 +108,7 @@ func (t *Transport) RoundTrip(r *http.Request) (*http.Response, error) {
 	t.forwardAccount(r)
 	resp, err := t.client.RoundTrip(r)
 	if err == nil {
-		closeOnExit(resp)
+		closeOnExit(r.Context(), resp)
 	}
 	return resp, err
 }

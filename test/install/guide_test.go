@@ -14,6 +14,7 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"time"
 
 	"ticketrush/client/shop"
 	"ticketrush/internal/testkit"
@@ -24,6 +25,9 @@ import (
 const commandsMax = 12
 
 var nodes = []string{"10.0.0.11", "10.0.0.12", "10.0.0.13"}
+
+// eventYear matches the year of the example date, which the test replaces so that it passes in any year.
+var eventYear = regexp.MustCompile(`--starts-at "\d{4}`)
 
 // TestMain restarts the test as the first process of new namespaces. When it exits, the kernel ends all servers and
 // discards all mounts.
@@ -121,7 +125,14 @@ func TestGuideSellsTicket(t *testing.T) {
 			awaitCluster(t, dir)
 			awaitReady(t)
 		}
-		shell(t, dir, strings.ReplaceAll(block, "tickets.example.com", "tickets.internal"))
+		block = eventYear.ReplaceAllString(block, fmt.Sprintf(`--starts-at "%d`, time.Now().Year()+1))
+		out := shell(t, dir, strings.ReplaceAll(block, "tickets.example.com", "tickets.internal"))
+		if strings.Contains(out, "Check the year") {
+			t.Errorf("%s: %s", block, out)
+		}
+	}
+	if out := shell(t, dir, "ssh 10.0.0.21 find /etc/ticketrush -type f -not -user root"); out != "" {
+		t.Errorf("root does not own these files of the edge: %s", out)
 	}
 	buyTicket(t, dir)
 	shell(t, dir, "STOCKD_POSTGRES_FILE=cluster/operator/audit.dsn stockd reconcile")

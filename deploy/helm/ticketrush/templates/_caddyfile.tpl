@@ -10,6 +10,17 @@
 	https_port 8443
 	shutdown_delay {{ int $edge.shutdownDelaySeconds }}s
 	grace_period {{ int $edge.drainSeconds }}s
+	# Caddy logs the headers of failed requests. This removes the credentials.
+	log {
+		format filter {
+			request>headers>X-Wr-Pass delete
+			request>headers>X-Hold-Token delete
+			request>headers>X-Order-Token delete
+			request>headers>X-Ticket-Token delete
+			request>headers>X-Account-Token delete
+			request>headers>X-Sale-Code delete
+		}
+	}
 	{{- with $edge.tls.email }}
 	email {{ . }}
 	{{- end }}
