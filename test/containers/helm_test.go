@@ -244,6 +244,9 @@ func TestChartCaddyfilesAdapt(t *testing.T) {
 	t.Parallel()
 	for name, values := range variants {
 		text := render(t, values)["ConfigMap/ticketrush-edge"].Data["Caddyfile"]
+		if strings.Count(text, "request>headers>X-Wr-Pass delete") != 1 {
+			t.Errorf("the default log lacks its filter:\n%s", text)
+		}
 		file := writeFile(t, t.TempDir(), "Caddyfile", strings.ReplaceAll(text, "{$POD_NAME}", "edge-0"))
 		config := run(t, projectFile("bin/caddy"), "adapt", "--config", file)
 		if strings.Contains(config, `":8443"`) == strings.Contains(values, "external") {

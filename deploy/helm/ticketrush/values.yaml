@@ -104,7 +104,7 @@ edge:
   shutdownDelaySeconds: 15
   # How long requests in flight may take after that.
   drainSeconds: 10
-  # More Caddyfile lines, for the global options and for the site. The default `log` is taken; give yours a name.
+  # More Caddyfile lines, for the global options and for the site.
   globalOptions: ""
   siteDirectives: ""
   # Each waiting visitor keeps a connection open; see docs/operate/capacity.md.

@@ -1,6 +1,23 @@
+{{/* The default log's format. Caddy logs the headers of failed requests, and this removes the credentials. */}}
+{{- define "ticketrush.logFilter" }}
+	format filter {
+		request>headers>X-Wr-Pass delete
+		request>headers>X-Hold-Token delete
+		request>headers>X-Order-Token delete
+		request>headers>X-Ticket-Token delete
+		request>headers>X-Account-Token delete
+		request>headers>X-Sale-Code delete
+	}
+{{- end -}}
+
 {{- define "ticketrush.caddyfile" -}}
 {{- $edge := .Values.edge -}}
 {{- $room := .Values.room -}}
+{{- /* Caddy accepts one default log, so the filter goes into the block in globalOptions if there is one. */ -}}
+{{- $defaultLog := `(?m)^[ \t]*log([ \t]+default)?[ \t]+\{` -}}
+{{- $options := trim (default "" $edge.globalOptions) -}}
+{{- if not (regexMatch $defaultLog $options) }}{{ $options = print $options "\nlog {\n}" }}{{ end -}}
+{{- $options = regexReplaceAllLiteral $defaultLog $options (print "log {" (include "ticketrush.logFilter" .)) -}}
 {
 	# The admin API has no authentication. Reach it with `kubectl port-forward`.
 	admin 127.0.0.1:2019
@@ -10,17 +27,6 @@
 	https_port 8443
 	shutdown_delay {{ int $edge.shutdownDelaySeconds }}s
 	grace_period {{ int $edge.drainSeconds }}s
-	# Caddy logs the headers of failed requests. This removes the credentials.
-	log {
-		format filter {
-			request>headers>X-Wr-Pass delete
-			request>headers>X-Hold-Token delete
-			request>headers>X-Order-Token delete
-			request>headers>X-Ticket-Token delete
-			request>headers>X-Account-Token delete
-			request>headers>X-Sale-Code delete
-		}
-	}
 	{{- with $edge.tls.email }}
 	email {{ . }}
 	{{- end }}
@@ -52,9 +58,7 @@
 			key {file./etc/ticketrush/edge.key}
 		}
 	}
-	{{- with $edge.globalOptions }}
-	{{ trim . | replace "\n" "\n\t" }}
-	{{- end }}
+	{{ trim $options | replace "\n" "\n\t" }}
 }
 
 {{ if eq $edge.tls.mode "external" }}http://{{ end }}{{ .Values.host }} {
