@@ -3,6 +3,7 @@
 package monitoring
 
 import (
+	"database/sql"
 	"fmt"
 	"net/url"
 	"slices"
@@ -11,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/jackc/pgx/v5"
+	_ "github.com/lib/pq"
 
 	"ticketrush/stockd/rush"
 )
@@ -161,10 +162,10 @@ func (d *deployment) restartNodes(t *testing.T) {
 
 func (d *deployment) killNodeAndCall(t *testing.T) {
 	// The call belongs to a provider that is not enabled, and has one attempt left.
-	conn, err := pgx.Connect(t.Context(), d.demo.DSN())
+	conn, err := sql.Open("postgres", d.demo.DSN())
 	must(t, err)
-	defer conn.Close(t.Context())
-	_, err = conn.Exec(t.Context(), `INSERT INTO ledger.outbox (dedup, topic, payload, attempts, due_at)
+	defer conn.Close()
+	_, err = conn.ExecContext(t.Context(), `INSERT INTO ledger.outbox (dedup, topic, payload, attempts, due_at)
 		VALUES ('test', 'removed-refund', '{}', 11, now())`)
 	must(t, err)
 
