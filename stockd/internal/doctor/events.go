@@ -23,7 +23,7 @@ func readEvents(ctx context.Context, l *ledger.DB, state *ledgerState) error {
 	if state.events, err = l.EventList(ctx, ids); err != nil {
 		return err
 	}
-	rooms, err := l.Queries.Rooms(ctx)
+	rooms, err := l.Rooms(ctx)
 	for _, r := range rooms {
 		state.rooms = append(state.rooms, r.Name)
 	}
