@@ -932,15 +932,26 @@ SELECT event, category, type, category_name, type_name, face, fee, tax FROM ledg
  WHERE event = ANY ($1::int[]) ORDER BY event, category, type
 `
 
-func (q *Queries) TierList(ctx context.Context, events []int32) ([]LedgerPriceTier, error) {
+type TierListRow struct {
+	Event        stock.EventID
+	Category     int16
+	Type         int16
+	CategoryName string
+	TypeName     string
+	Face         int64
+	Fee          int64
+	Tax          int64
+}
+
+func (q *Queries) TierList(ctx context.Context, events []int32) ([]TierListRow, error) {
 	rows, err := q.db.QueryContext(ctx, TierList, pq.Array(events))
 	if err != nil {
 		return nil, err
 	}
 	defer rows.Close()
-	items := []LedgerPriceTier{}
+	items := []TierListRow{}
 	for rows.Next() {
-		var i LedgerPriceTier
+		var i TierListRow
 		if err := rows.Scan(
 			&i.Event,
 			&i.Category,

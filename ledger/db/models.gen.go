@@ -75,17 +75,6 @@ type LedgerMerkleHash struct {
 	Hash []byte
 }
 
-type LedgerPriceTier struct {
-	Event        stock.EventID
-	Category     int16
-	Type         int16
-	CategoryName string
-	TypeName     string
-	Face         int64
-	Fee          int64
-	Tax          int64
-}
-
 type LedgerSeat struct {
 	Event      stock.EventID
 	Seat       stock.SeatID

@@ -40,8 +40,11 @@ BEGIN
     UPDATE ledger.orders SET hold = p_hold, total = p_amount WHERE id = p_order RETURNING state, attempt INTO o;
     p_attempt := greatest(p_attempt, o.attempt + 1);
     DELETE FROM ledger.order_lines WHERE order_id = p_order;
-    INSERT INTO ledger.order_lines(order_id, seat, type, face, fee, tax)
-        SELECT p_order, l.* FROM unnest(l_seat, l_type, l_face, l_fee, l_tax) l;
+    INSERT INTO ledger.order_lines(order_id, seat, type, face, fee, tax, tax_rate, fee_tax_rate, fee_tax,
+        list_face, list_fee, list_tax)
+        SELECT p_order, l.seat, l.type, l.face, l.fee, l.tax, l.tax_rate, l.fee_tax_rate, l.fee_tax,
+               l.list_face, l.list_fee, l.list_tax
+          FROM ledger.decode_lines(l_seat, l_type, l_face, l_fee, l_tax) l;
     UPDATE ledger.holds SET order_id = p_order, attempt = p_attempt WHERE id = p_hold;
     PERFORM ledger.order_move(p_order, o.state, ledger.order_state('paying'),
         CASE o.state WHEN ledger.order_state('pending_payment') THEN 'pay_start' ELSE 'pay_ok' END, p_attempt,

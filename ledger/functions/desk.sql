@@ -11,7 +11,10 @@ BEGIN
         CONTINUE WHEN (SELECT o.state FROM ledger.orders o WHERE o.id = v_order FOR NO KEY UPDATE)
             <> ledger.order_state('paying');
         UPDATE ledger.orders SET total = 0 WHERE id = v_order;
-        UPDATE ledger.order_lines SET face = 0, fee = 0, tax = 0 WHERE order_id = v_order;
+        UPDATE ledger.order_lines SET face = 0, fee = 0, tax = 0, fee_tax = CASE WHEN tax_rate IS NOT NULL THEN 0 END,
+               list_face = coalesce(list_face, face), list_fee = coalesce(list_fee, fee),
+               list_tax = coalesce(list_tax, tax)
+         WHERE order_id = v_order AND face + fee + tax > 0;
     END LOOP;
 END $$;
 REVOKE EXECUTE ON FUNCTION ledger.orders_waive FROM PUBLIC;

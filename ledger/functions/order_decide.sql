@@ -13,7 +13,8 @@ DECLARE
     v_pinned int;
     v_face bigint;
     v_fee bigint;
-    v_tax bigint;
+    v_tax bigint; -- of the lines without a rate
+    v_rated boolean;
     v_source text := 'order:' || p_order || ':' || p_attempt;
 BEGIN
     PERFORM ledger.reject_if_halted();
@@ -28,7 +29,9 @@ BEGIN
     IF (SELECT e.cancelled_at FROM ledger.events e WHERE e.id = o.event) IS NOT NULL THEN RETURN 3; END IF;
     -- A separate statement, so that its snapshot follows the order lock. The lines covered the whole hold when the
     -- order was opened, and the hold is frozen since, so equal counts imply equal sets of seats.
-    SELECT count(*), count(s.seat), sum(l.face), sum(l.fee), sum(l.tax) INTO v_lines, v_pinned, v_face, v_fee, v_tax
+    SELECT count(*), count(s.seat), sum(l.face), sum(l.fee),
+           coalesce(sum(l.tax) FILTER (WHERE l.tax_rate IS NULL), 0), count(l.tax_rate) > 0
+      INTO v_lines, v_pinned, v_face, v_fee, v_tax, v_rated
       FROM ledger.order_lines l
       LEFT JOIN LATERAL (SELECT x.seat FROM ledger.seats x
           WHERE x.event = o.event AND x.seat = l.seat AND x.state = ledger.seat_state('paying')
@@ -43,6 +46,10 @@ BEGIN
     PERFORM ledger.post(v_source, 1::smallint, '1200', '2400:' || o.event, o.currency, v_face, p_order, p_day, p_now);
     PERFORM ledger.post(v_source, 2::smallint, '1200', '2410:' || o.event, o.currency, v_fee, p_order, p_day, p_now);
     PERFORM ledger.post(v_source, 3::smallint, '1200', '2300', o.currency, v_tax, p_order, p_day, p_now);
+    IF v_rated THEN
+        PERFORM ledger.post(v_source, t.leg, '1200', t.account, o.currency, t.amount, p_order, p_day, p_now)
+           FROM ledger.tax_legs(p_order, NULL) t;
+    END IF;
     RETURN 0;
 END $$;
 
@@ -108,10 +115,12 @@ BEGIN
     WITH legs AS MATERIALIZED (
         SELECT o.id AS order_id, o.attempt, o.currency, x.leg, x.credit, x.amount
           FROM ledger.orders o,
-               LATERAL (SELECT sum(l.face) AS face, sum(l.fee) AS fee, sum(l.tax) AS tax FROM ledger.order_lines l
-                   WHERE l.order_id = o.id) t,
+               LATERAL (SELECT sum(l.face) AS face, sum(l.fee) AS fee,
+                               sum(l.tax) FILTER (WHERE l.tax_rate IS NULL) AS tax, count(l.tax_rate) > 0 AS rated
+                          FROM ledger.order_lines l WHERE l.order_id = o.id) t,
                LATERAL (VALUES (1::smallint, '2400:' || o.event, t.face), (2::smallint, '2410:' || o.event, t.fee),
-                   (3::smallint, '2300', t.tax)) x(leg, credit, amount)
+                   (3::smallint, '2300', t.tax)
+                   UNION ALL SELECT r.* FROM ledger.tax_legs(o.id, NULL) r WHERE t.rated) x(leg, credit, amount)
          WHERE o.id = ANY (v_orders) AND x.amount > 0),
     opened AS (
         INSERT INTO ledger.accounts(account, currency, name)

@@ -74,9 +74,12 @@ BEGIN
                 (2, 1, ledger.order_state('pending_payment'), o.state,
                     CASE WHEN o.active THEN 'pay_start' ELSE 'deadline' END, o.active::int)) x),
     lines AS (
-        INSERT INTO ledger.order_lines(order_id, seat, type, face, fee, tax)
+        INSERT INTO ledger.order_lines(order_id, seat, type, face, fee, tax, tax_rate, fee_tax_rate, fee_tax,
+            list_face, list_fee, list_tax)
             SELECT o.order_id, l.* FROM opened o,
-                   json_to_recordset(o.lines) l(seat bigint, type smallint, face bigint, fee bigint, tax bigint)),
+                   json_to_recordset(o.lines) l(seat bigint, type smallint, face bigint, fee bigint, tax bigint,
+                       tax_rate int, fee_tax_rate int, fee_tax bigint, list_face bigint, list_fee bigint,
+                       list_tax bigint)),
     origins AS (
         INSERT INTO ledger.key_origins(id, api_key) SELECT o.order_id, o.api_key FROM opened o ON CONFLICT DO NOTHING),
     -- As in ledger.payment_begin, the pin sets the attempt of a single-segment hold.

@@ -85,4 +85,5 @@ CREATE OR REPLACE FUNCTION ledger.account_name(p_account text) RETURNS text LANG
                       WHERE p_account ~ '^24[01]0:[0-9]{1,9}$'
                           AND e.id = (CASE WHEN p_account ~ '^24[01]0:[0-9]{1,9}$' THEN substr(p_account, 6) END)::int),
                     ' ' || nullif(split_part(p_account, ':', 2), ''), '')
+        || CASE WHEN p_account LIKE '2300:%' THEN ' %' ELSE '' END
 $$;

@@ -40,13 +40,15 @@ BEGIN
     SELECT x.id, x.recognised_at IS NOT NULL AS recognised, x.organiser, o.currency INTO e
       FROM ledger.orders o JOIN ledger.events x ON x.id = o.event WHERE o.id = p_order FOR SHARE OF x;
     SELECT coalesce(sum(x.face), 0)::bigint AS face, coalesce(sum(x.fee), 0)::bigint AS fee,
-           coalesce(sum(x.tax), 0)::bigint AS tax INTO l
+           coalesce(sum(x.tax) FILTER (WHERE x.tax_rate IS NULL), 0)::bigint AS tax INTO l
       FROM ledger.order_lines x WHERE x.order_id = p_order AND x.refund = p_by;
     PERFORM ledger.post(p_source, 1::smallint, CASE WHEN NOT e.recognised THEN '2400:' || e.id
         ELSE coalesce('2200:' || e.organiser, '4000') END, p_account, e.currency, l.face, p_order, p_day, p_now);
     PERFORM ledger.post(p_source, 2::smallint, CASE WHEN NOT e.recognised THEN '2410:' || e.id ELSE '4100' END,
         p_account, e.currency, l.fee, p_order, p_day, p_now);
     PERFORM ledger.post(p_source, 3::smallint, '2300', p_account, e.currency, l.tax, p_order, p_day, p_now);
+    PERFORM ledger.post(p_source, t.leg, t.account, p_account, e.currency, t.amount, p_order, p_day, p_now)
+       FROM ledger.tax_legs(p_order, p_by) t;
 END $$;
 
 -- Counts refunds that were made directly at the provider towards a new refund, to the extent that the payment's

@@ -6,7 +6,7 @@
 --   - q_: a limit of operation q_op. A document counts its q_seat; other dimensions count all seats.
 --   - s_: a seat that operation s_op moves. s_type is its ticket type + 256 × its allocation. s_op is sorted, so the
 --     seats of operation i end at width_bucket(i, s_op).
---   - n_: an order that operation n_op opens. l_: a line of that order.
+--   - n_: an order that operation n_op opens. l_: a line of that order; see ledger.decode_lines.
 --   - g_: a capacity transfer that operation g_op sends or receives. g_other is the other segment.
 --   - t_op: the operations on legs (the sub-holds of multi-segment holds). Their generation is the hold's try.
 --     The limits of one that takes seats are those seats' documents, which the hold has already counted.
@@ -711,15 +711,15 @@ BEGIN
         INSERT INTO ledger.order_events(order_id, ver, from_state, to_state, event, at)
             SELECT o_order[n.op], 1, ledger.order_state('none'), ledger.order_state('pending_payment'), 'open', p_now
               FROM unnest(n_op) n(op) WHERE v_out[n.op] = 0;
-        INSERT INTO ledger.order_lines(order_id, seat, type, face, fee, tax)
-            SELECT o_order[l.op], l.seat, l.type, l.face, l.fee, l.tax
-              FROM unnest(l_op, l_seat, l_type, l_face, l_fee, l_tax) l(op, seat, type, face, fee, tax)
-             WHERE v_out[l.op] = 0;
+        INSERT INTO ledger.order_lines(order_id, seat, type, face, fee, tax, tax_rate, fee_tax_rate, fee_tax,
+            list_face, list_fee, list_tax)
+            SELECT o_order[l_op[l.i]], l.seat, l.type, l.face, l.fee, l.tax, l.tax_rate, l.fee_tax_rate, l.fee_tax,
+                   l.list_face, l.list_fee, l.list_tax
+              FROM ledger.decode_lines(l_seat, l_type, l_face, l_fee, l_tax) l WHERE v_out[l_op[l.i]] = 0;
         INSERT INTO ledger.orders(id, event, hold, state, ver, buyer_ref, total, currency, hold_until, client_ip,
             created_at, updated_at, reference, metadata)
             SELECT o_order[n.op], o_event[n.op], o_hold[n.op], ledger.order_state('pending_payment'), 1, n.buyer,
-                   (SELECT sum(l.face + l.fee + l.tax) FROM unnest(l_op, l_face, l_fee, l_tax) l(op, face, fee, tax)
-                       WHERE l.op = n.op),
+                   (SELECT sum(l_face[i] + l_fee[i] + l_tax[i]) FROM unnest(array_positions(l_op, n.op)) i),
                    n.currency, h.deadline, nullif(n.ip, '')::inet, p_now, p_now, h.reference, h.metadata
               FROM unnest(n_op, n_buyer, n_currency, n_ip) n(op, buyer, currency, ip)
               JOIN ledger.holds h ON h.id = o_hold[n.op] WHERE v_out[n.op] = 0;

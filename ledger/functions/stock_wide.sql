@@ -309,15 +309,17 @@ BEGIN
     END IF;
     INSERT INTO ledger.order_events(order_id, ver, from_state, to_state, event, at)
         VALUES (p_order, 1, ledger.order_state('none'), ledger.order_state('pending_payment'), 'open', p_now);
-    INSERT INTO ledger.order_lines(order_id, seat, type, face, fee, tax)
-        SELECT p_order, l.seat, l.type, l.face, l.fee, l.tax
-            FROM unnest(l_seat, l_type, l_face, l_fee, l_tax) l(seat, type, face, fee, tax);
+    INSERT INTO ledger.order_lines(order_id, seat, type, face, fee, tax, tax_rate, fee_tax_rate, fee_tax,
+        list_face, list_fee, list_tax)
+        SELECT p_order, l.seat, l.type, l.face, l.fee, l.tax, l.tax_rate, l.fee_tax_rate, l.fee_tax,
+               l.list_face, l.list_fee, l.list_tax
+          FROM ledger.decode_lines(l_seat, l_type, l_face, l_fee, l_tax) l;
     INSERT INTO ledger.orders(id, event, hold, state, ver, buyer_ref, total, currency, hold_until, client_ip,
         created_at, updated_at, reference, metadata)
         SELECT p_order, h.event, p_id, ledger.order_state('pending_payment'), 1, p_buyer,
             sum(l.face + l.fee + l.tax), p_currency, h.deadline,
             nullif(p_ip, '')::inet, p_now, p_now, h.reference, h.metadata
-          FROM unnest(l_face, l_fee, l_tax) l(face, fee, tax);
+          FROM ledger.decode_lines(l_seat, l_type, l_face, l_fee, l_tax) l;
     UPDATE ledger.holds SET order_id = p_order WHERE id = p_id;
     RETURN 0;
 END $$;
