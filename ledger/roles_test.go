@@ -247,6 +247,8 @@ contacts               ----     RIu-     ----     ----     ----
 day_closing_parts      ----     R---     R---     RI--     R---
 day_closings           ----     R---     R---     RI--     R---
 deferred_payment_events ----     RI-D     R---     R---     R---
+desk_deposits          ----     R---     R---     R---     R---
+desk_invoice_payments  ----     R---     R---     R---     R---
 desk_payments          ----     RI--     R---     R---     R---
 disputes               ----     RIU-     R---     R---     R---
 event_changes          RI--     R---     R---     R---     R---
@@ -329,6 +331,7 @@ transfers              ----     RI--     R---     R---     R---
 v_clearing             ----     R---     R---     R---     R---
 v_clearing_accounts    ----     R---     R---     R---     R---
 v_invoice_breaks       ----     R---     R---     R---     R---
+v_invoice_sales        ----     R---     R---     R---     R---
 v_listed_units         R---     R---     R---     R---     R---
 v_order_money          ----     R---     R---     R---     R---
 v_organisers           ----     R---     R---     R---     R---
@@ -341,6 +344,7 @@ v_seats                R---     R---     R---     R---     R---
 v_settlement_awaited   ----     R---     R---     R---     R---
 v_settlement_breaks    ----     R---     R---     R---     R---
 v_stock                ----     R---     R---     R---     R---
+v_till_entries         ----     R---     R---     R---     R---
 v_trial_balance        ----     R---     R---     R---     R---
 waitlist               RIUD     R---     R---     R---     R---
 write_offs             R---     RI--     R---     R---     R---

@@ -93,7 +93,9 @@ SELECT p.provider, p.provider_ref::text AS payout, p.currency, (-p.gross)::bigin
  ORDER BY 1, 2, 3 LIMIT sqlc.arg(count);
 
 -- name: ClearingBalances :many
-SELECT substr(b.account, 6)::text AS provider, b.currency, b.balance, coalesce(s.net, 0)::bigint AS at_provider
+SELECT substr(b.account, 6)::text AS provider, b.currency, b.balance, coalesce(s.net, 0)::bigint AS at_provider,
+       (SELECT coalesce(-sum(e.amount), 0) FROM ledger.v_till_entries e WHERE b.account = '1100:desk'
+           AND e.currency = b.currency AND e.kind IN ('deposit', 'invoice_payment'))::bigint AS banked
   FROM ledger.v_trial_balance b
   LEFT JOIN (SELECT l.provider, l.currency, sum(l.net) AS net FROM ledger.settlement_lines l
       GROUP BY 1, 2) s ON s.provider = substr(b.account, 6) AND s.currency = b.currency
@@ -102,7 +104,8 @@ SELECT substr(b.account, 6)::text AS provider, b.currency, b.balance, coalesce(s
 -- Returns the postings on clearing accounts that belong to no payment and no settlement.
 -- name: ClearingUnknown :many
 SELECT transfer, provider::text AS provider, source, currency, amount::bigint AS amount FROM ledger.v_clearing
- WHERE kind = 'unknown' OR (kind <> 'settlement' AND provider_ref IS NULL) ORDER BY 1 LIMIT sqlc.arg(count);
+ WHERE kind = 'unknown' OR (kind NOT IN ('settlement', 'banked') AND provider_ref IS NULL)
+ ORDER BY 1 LIMIT sqlc.arg(count);
 
 -- name: SettlementLineCount :one
 SELECT count(*)::bigint FROM ledger.settlement_lines;

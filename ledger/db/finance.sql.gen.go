@@ -216,7 +216,9 @@ func (q *Queries) BusinessZone(ctx context.Context, now time.Time) (string, erro
 }
 
 const ClearingBalances = `-- name: ClearingBalances :many
-SELECT substr(b.account, 6)::text AS provider, b.currency, b.balance, coalesce(s.net, 0)::bigint AS at_provider
+SELECT substr(b.account, 6)::text AS provider, b.currency, b.balance, coalesce(s.net, 0)::bigint AS at_provider,
+       (SELECT coalesce(-sum(e.amount), 0) FROM ledger.v_till_entries e WHERE b.account = '1100:desk'
+           AND e.currency = b.currency AND e.kind IN ('deposit', 'invoice_payment'))::bigint AS banked
   FROM ledger.v_trial_balance b
   LEFT JOIN (SELECT l.provider, l.currency, sum(l.net) AS net FROM ledger.settlement_lines l
       GROUP BY 1, 2) s ON s.provider = substr(b.account, 6) AND s.currency = b.currency
@@ -228,6 +230,7 @@ type ClearingBalancesRow struct {
 	Currency   string
 	Balance    int64
 	AtProvider int64
+	Banked     int64
 }
 
 func (q *Queries) ClearingBalances(ctx context.Context) ([]ClearingBalancesRow, error) {
@@ -244,6 +247,7 @@ func (q *Queries) ClearingBalances(ctx context.Context) ([]ClearingBalancesRow, 
 			&i.Currency,
 			&i.Balance,
 			&i.AtProvider,
+			&i.Banked,
 		); err != nil {
 			return nil, err
 		}
@@ -260,7 +264,8 @@ func (q *Queries) ClearingBalances(ctx context.Context) ([]ClearingBalancesRow, 
 
 const ClearingUnknown = `-- name: ClearingUnknown :many
 SELECT transfer, provider::text AS provider, source, currency, amount::bigint AS amount FROM ledger.v_clearing
- WHERE kind = 'unknown' OR (kind <> 'settlement' AND provider_ref IS NULL) ORDER BY 1 LIMIT $1
+ WHERE kind = 'unknown' OR (kind NOT IN ('settlement', 'banked') AND provider_ref IS NULL)
+ ORDER BY 1 LIMIT $1
 `
 
 type ClearingUnknownRow struct {

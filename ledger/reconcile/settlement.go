@@ -85,7 +85,7 @@ func checkClearing(ctx context.Context, r *reconciler, found *tally, sums []db.S
 	}
 	found.addRows(int64(len(accounts)))
 	for _, a := range accounts {
-		var inTransit, broken int64
+		inTransit, broken := -a.Banked, int64(0)
 		for _, s := range sums {
 			switch {
 			case s.Provider != a.Provider || s.Currency != a.Currency:

@@ -46,6 +46,10 @@ POST   /v1/events/{ev}/cancellation                401    401   401    yes yes  
 GET    /v1/events/{ev}/cancellation                401    401   401    yes yes       403        403     403  403  403     yes  403   401   401
 POST   /v1/events/{ev}/postponement                401    401   401    yes yes       403        403     403  403  403     yes  403   401   401
 GET    /v1/events/{ev}/report                      401    401   401    yes yes       403        403     403  403  yes     yes  403   401   401
+GET    /v1/till/invoices                           401    401   401    yes yes       403        403     403  403  yes     yes  yes   401   401
+POST   /v1/till/deposits                           401    401   401    yes 403       403        403     403  403  403     403  403   401   401
+POST   /v1/till/entries/{entry}/reversal           401    401   401    yes 403       403        403     403  403  403     403  403   401   401
+POST   /v1/orders/{id}/invoice-payments            401    401   401    yes 403       403        403     403  403  403     403  403   401   401
 GET    /v1/till                                    401    401   401    yes yes       yes        403     403  403  yes     yes  yes   401   401
 GET    /v1/events/{ev}/guests                      401    401   401    yes yes       yes        yes     403  yes  403     yes  403   401   401
 POST   /v1/events/{ev}/guests                      401    401   401    yes yes       yes        403     403  403  403     yes  403   401   401

@@ -386,7 +386,7 @@ paths:
         - {name: day, in: query, description: 'The business day. Default: today.', schema: {type: string, format: date}}
         - {name: person, in: query, description: 'Only this person, as their API keys name them.', schema: {type: string}}
         - {name: event, in: query, description: 'Only this event, by slug or id.', schema: {type: string}}
-        - {name: by, in: query, description: 'A row for each person, method and currency, or for each sale and refund.', schema: {type: string, enum: [person, order], default: person}}
+        - {name: by, in: query, description: 'A row for each person, method and currency, or for each sale and refund. With balance or deposit, a file has the balances or entries of `bank`.', schema: {type: string, enum: [person, order, balance, deposit], default: person}}
         - $ref: '#/components/parameters/SheetFormat'
         - $ref: '#/components/parameters/SheetLocale'
       responses:
@@ -396,6 +396,135 @@ paths:
             application/json: {schema: {$ref: '#/components/schemas/Till'}}
             text/csv: {schema: {type: string}}
             application/vnd.openxmlformats-officedocument.spreadsheetml.sheet: {schema: {type: string, format: binary}}
+        default: {$ref: '#/components/responses/Refused'}
+
+  /v1/till/invoices:
+    get:
+      operationId: listOpenInvoices
+      tags: [operation]
+      summary: List the box office's sales on invoice that are not settled.
+      description: Oldest first. An organiser's key sees that organiser's events.
+      security: [{apiKey: [organiser]}, {apiKey: [finance]}]
+      parameters:
+        - $ref: '#/components/parameters/SheetFormat'
+        - $ref: '#/components/parameters/SheetLocale'
+      responses:
+        '200':
+          description: The open invoices.
+          content:
+            application/json: {schema: {$ref: '#/components/schemas/OpenInvoices'}}
+            text/csv: {schema: {type: string}}
+            application/vnd.openxmlformats-officedocument.spreadsheetml.sheet: {schema: {type: string, format: binary}}
+        default: {$ref: '#/components/responses/Refused'}
+
+  /v1/till/deposits:
+    post:
+      operationId: recordDeposit
+      tags: [operation]
+      summary: Record that box office takings have reached the bank.
+      description: |
+        The key must not be limited to an organiser. A request with the same reference is a retry, or gets 409 `reference-taken` if it differs. An amount
+        above the takings that are not yet deposited gets 409 `till-entry-rejected`.
+      security: [{apiKey: [ops]}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [method, amount, currency, reference]
+              properties:
+                method: {type: string, enum: [cash, card], description: 'A cash deposit, or a payout of the card terminal.'}
+                amount: {type: integer, format: int64, minimum: 1, description: In minor units.}
+                currency: {type: string}
+                reference: {type: string, minLength: 1, maxLength: 200, description: The number of the paying-in slip or payout.}
+              example: {method: cash, amount: 125000, currency: EUR, reference: slip 0412}
+      responses:
+        '201':
+          description: Recorded.
+          content: {application/json: {schema: {$ref: '#/components/schemas/TillEntry'}}}
+        '200':
+          description: Already recorded.
+          headers: {Idempotency-Replayed: {$ref: '#/components/headers/IdempotencyReplayed'}}
+          content: {application/json: {schema: {$ref: '#/components/schemas/TillEntry'}}}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '409': {$ref: '#/components/responses/Conflict'}
+        '422': {$ref: '#/components/responses/Unprocessable'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/Refused'}
+
+  /v1/orders/{id}/invoice-payments:
+    parameters: [{$ref: '#/components/parameters/OrderPath'}]
+    post:
+      operationId: recordInvoicePayment
+      tags: [operation]
+      summary: Record a payment of a box office sale on invoice.
+      description: |
+        The key must not be limited to an organiser. A request with the same order and reference is a retry, or gets 409 `reference-taken` if it differs. An
+        amount above what is owed gets 409 `till-entry-rejected`.
+      security: [{apiKey: [ops]}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [amount, currency, reference]
+              properties:
+                amount: {type: integer, format: int64, description: 'In minor units. Negative for a repayment of what the buyer has overpaid since a refund.'}
+                currency: {type: string, description: That of the order.}
+                reference: {type: string, minLength: 1, maxLength: 200, description: The reference of the bank transfer.}
+              example: {amount: 5000, currency: EUR, reference: SEPA 2027-0413}
+      responses:
+        '201':
+          description: Recorded.
+          content: {application/json: {schema: {$ref: '#/components/schemas/TillEntry'}}}
+        '200':
+          description: Already recorded.
+          headers: {Idempotency-Replayed: {$ref: '#/components/headers/IdempotencyReplayed'}}
+          content: {application/json: {schema: {$ref: '#/components/schemas/TillEntry'}}}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '409': {$ref: '#/components/responses/Conflict'}
+        '422': {$ref: '#/components/responses/Unprocessable'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/Refused'}
+
+  /v1/till/entries/{entry}/reversal:
+    parameters:
+      - {name: entry, in: path, required: true, description: The `id` of a deposit or invoice payment., schema: {type: string}}
+    post:
+      operationId: reverseTillEntry
+      tags: [operation]
+      summary: Cancel a mistaken deposit or invoice payment.
+      description: The response is a new entry with the opposite amount. The key must not be limited to an organiser.
+      security: [{apiKey: [ops]}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [reason]
+              properties:
+                reason: {type: string, minLength: 1, maxLength: 200, description: For the audit log.}
+              example: {reason: wrong amount}
+      responses:
+        '201':
+          description: Recorded.
+          content: {application/json: {schema: {$ref: '#/components/schemas/TillEntry'}}}
+        '200':
+          description: Already recorded.
+          headers: {Idempotency-Replayed: {$ref: '#/components/headers/IdempotencyReplayed'}}
+          content: {application/json: {schema: {$ref: '#/components/schemas/TillEntry'}}}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '409': {$ref: '#/components/responses/Conflict'}
+        '422': {$ref: '#/components/responses/Unprocessable'}
+        '503': {$ref: '#/components/responses/Unavailable'}
         default: {$ref: '#/components/responses/Refused'}
 
   /v1/events/{ev}/guests:
@@ -2423,7 +2552,7 @@ components:
       content: {application/problem+json: {schema: {$ref: '#/components/schemas/Problem'}}}
     Conflict:
       description: |
-        seat-taken, all-held, sold-out, not-enough, not-together, would-orphan, limit-reached, illegal-transition, not-on-sale, slug-taken, name-taken, ticket-refused, name-missing, mail-refused, reference-taken, outcome-conflict, upgrade-pending; key-in-flight (with Retry-After).
+        seat-taken, all-held, sold-out, not-enough, not-together, would-orphan, limit-reached, illegal-transition, not-on-sale, slug-taken, name-taken, ticket-refused, name-missing, mail-refused, reference-taken, outcome-conflict, till-entry-rejected, upgrade-pending; key-in-flight (with Retry-After).
       headers: {Retry-After: {$ref: '#/components/headers/RetryAfter'}, X-Stockd-Retry-After-Ms: {$ref: '#/components/headers/RetryAfterMs'}}
       content:
         application/problem+json:
@@ -2839,6 +2968,65 @@ components:
               order: {type: string}
               number: {type: string, description: The order's short number.}
               reference: {type: string}
+        bank:
+          type: object
+          description: The takings that have not reached the bank. Present if the report covers all staff and events, unless it is by order.
+          additionalProperties: false
+          required: [balances, entries]
+          properties:
+            balances:
+              type: array
+              items:
+                type: object
+                additionalProperties: false
+                required: [method, currency, opening, net, banked, closing]
+                properties:
+                  method: {type: string, enum: [cash, card, invoice]}
+                  currency: {type: string}
+                  opening: {type: integer, format: int64, description: The balance at the start of the day.}
+                  net: {type: integer, format: int64, description: The day's sales minus its refunds.}
+                  banked: {type: integer, format: int64, description: The day's deposits or invoice payments.}
+                  closing: {type: integer, format: int64, description: 'The cash on hand, the card payments to be paid out, or the open invoices.'}
+            entries: {type: array, items: {$ref: '#/components/schemas/TillEntry'}}
+
+    TillEntry:
+      type: object
+      description: A deposit, an invoice payment, or the reversal of one.
+      additionalProperties: false
+      required: [id, at, method, amount, currency, reference, person]
+      properties:
+        id: {type: string}
+        at: {type: string, format: date-time}
+        method: {type: string, enum: [cash, card, invoice]}
+        amount: {type: integer, format: int64, description: In minor units. Negative if it reduces the bank balance.}
+        currency: {type: string}
+        reference: {type: string}
+        person: {type: string, description: The staff member who recorded it.}
+        order: {type: string, description: The order of an invoice payment.}
+        reverses: {type: string, description: The entry that this one cancels.}
+
+    OpenInvoices:
+      type: object
+      additionalProperties: false
+      required: [rows]
+      properties:
+        rows:
+          type: array
+          items:
+            type: object
+            additionalProperties: false
+            required: [order, number, event, sold_at, reference, currency, total, refunded, paid, owed]
+            properties:
+              order: {type: string}
+              number: {type: string, description: The order's short number.}
+              event: {type: string, description: The slug.}
+              sold_at: {type: string, format: date-time}
+              reference: {type: string, description: The reference that was entered at the counter.}
+              currency: {type: string}
+              total: {type: integer, format: int64, description: 'In minor units, like all amounts.'}
+              refunded: {type: integer, format: int64}
+              paid: {type: integer, format: int64}
+              owed: {type: integer, format: int64, description: Total minus refunded minus paid. Negative if the buyer is due a repayment.}
 
     NewGuests:
       type: object
@@ -3944,6 +4132,7 @@ components:
         - /problems/mail-refused
         - /problems/reference-taken
         - /problems/outcome-conflict
+        - /problems/till-entry-rejected
         - /problems/upgrade-pending
         - /problems/feed-disabled
         - /problems/key-in-flight

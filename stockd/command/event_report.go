@@ -23,7 +23,7 @@ type eventTill struct {
 	Event  string `arg:"" optional:"" help:"Only this event, by slug or id."`
 	Day    string `placeholder:"2027-05-01" help:"The business day. Default: today."`
 	Person string `help:"Only sales and refunds by this staff member."`
-	By     string `default:"person" enum:"person,order" help:"Print one row per person and payment method, or one per order."`
+	By     string `default:"person" enum:"person,order,balance,deposit" help:"Print one row per person and payment method, per order, per balance of the whole box office, or per deposit and invoice payment."`
 }
 
 // Run prints or saves the till report: the box office's takings and refunds for one day.

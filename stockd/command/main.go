@@ -58,6 +58,7 @@ type commands struct {
 	Refund     refundCommand     `cmd:"" group:"finance" help:"Assign refunds that were made at the payment provider, and settle those that it rejected."`
 	Invoice    invoiceCommand    `cmd:"" group:"finance" help:"Issue invoices and credit notes."`
 	Organiser  organiserCommand  `cmd:"" group:"finance" help:"Recognise revenue and record payouts to organisers."`
+	Till       tillCommand       `cmd:"" group:"finance" help:"Record box office deposits and the payment of sales on invoice."`
 	Export     exportCommand     `cmd:"" group:"finance" help:"Export postings, movements, orders, invoices or settlement lines, with a manifest."`
 	Business   businessCommand   `cmd:"" group:"finance" name:"business-day" help:"Show or set the time at which business days end."`
 	CloseDay   closeDayCommand   `cmd:"" group:"finance" name:"close-day" help:"Close a business day and sign its postings."`

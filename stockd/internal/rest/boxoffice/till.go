@@ -11,6 +11,7 @@ import (
 	"ticketrush/ledger/finance"
 	"ticketrush/stockd/internal/rest"
 	"ticketrush/stockd/internal/rest/problem"
+	"ticketrush/stockd/internal/till"
 )
 
 // TillDoc is the response with a business day's box office takings.
@@ -20,6 +21,8 @@ type TillDoc struct {
 	Until      string    `json:"until"`
 	Reconciled bool      `json:"reconciled"`
 	Rows       []tillRow `json:"rows"`
+
+	Bank *till.Report `json:"bank,omitempty"` // only if the report covers the whole box office
 }
 
 // tillKey is the grouping key of a till report.
@@ -58,6 +61,7 @@ type tillQuery struct {
 	day     time.Time
 	person  string      // empty for all staff
 	event   *rest.Event // nil for all events that the key covers
+	by      string
 	byOrder bool
 }
 
@@ -73,9 +77,9 @@ func (s *Server) tillQuery(r *http.Request) (q tillQuery, err error) {
 		}
 		q.person = q.key.Person
 	}
-	by := cmp.Or(query.Get("by"), "person")
-	if q.byOrder = by == "order"; !q.byOrder && by != "person" {
-		return q, problem.New(problem.Malformed, "The parameter by must be person or order.")
+	q.by = cmp.Or(query.Get("by"), "person")
+	if q.byOrder = q.by == "order"; !slices.Contains([]string{"person", "order", "balance", "deposit"}, q.by) {
+		return q, problem.New(problem.Malformed, "The parameter by must be person, order, balance or deposit.")
 	}
 	if name := query.Get("event"); name != "" {
 		var ok bool
@@ -83,12 +87,20 @@ func (s *Server) tillQuery(r *http.Request) (q tillQuery, err error) {
 			return q, problem.New(problem.NotFound, "This API key has no such event.")
 		}
 	}
+	if (q.by == "balance" || q.by == "deposit") && !q.coversAll() {
+		return q, problem.New(problem.Forbidden, "Balances and deposits cover the whole box office. Omit person and event, "+
+			"and use an API key with the role finance or organiser that is not restricted to one organiser.")
+	}
 	if query.Get("day") == "" {
 		q.day, err = s.Node.BusinessDayAt(r.Context(), s.Now())
 	} else if q.day, err = time.Parse(time.DateOnly, query.Get("day")); err != nil || q.day.Year()/1000 != 2 {
 		err = problem.New(problem.Malformed, "Write the day as 2027-05-01.")
 	}
 	return q, err
+}
+
+func (q *tillQuery) coversAll() bool {
+	return q.key.Organiser == "" && q.person == "" && q.event == nil
 }
 
 func (q *tillQuery) matches(ev *rest.Event, e *ledger.TillEntry) bool {
@@ -139,13 +151,24 @@ func (s *Server) GetTill(w http.ResponseWriter, r *http.Request) error {
 				strings.Compare(a.Method, b.Method))
 		})
 	}
-	return rest.WriteTable(w, r, doc, func() *finance.Spreadsheet { return doc.sheet(q.byOrder) })
+	if l, ok := s.Node.(till.Ledger); ok && q.coversAll() && !q.byOrder {
+		if doc.Bank, err = till.ReadReport(r.Context(), l, span.Begins, span.Ends); err != nil {
+			return err
+		}
+	}
+	return rest.WriteTable(w, r, doc, func() *finance.Spreadsheet { return doc.sheet(q.by) })
 }
 
-func (doc *TillDoc) sheet(byOrder bool) *finance.Spreadsheet {
+func (doc *TillDoc) sheet(by string) *finance.Spreadsheet {
+	switch {
+	case by == "balance" && doc.Bank != nil:
+		return doc.Bank.BalanceSheet()
+	case by == "deposit" && doc.Bank != nil:
+		return doc.Bank.EntrySheet()
+	}
 	t := &finance.Spreadsheet{Name: "till-" + doc.Day, Titles: []string{"person", "method", "currency", "tickets",
 		"returned", "taken", "refunded", "net", "posted", "waived"}}
-	if byOrder {
+	if by == "order" {
 		t.Titles = append(t.Titles, "at", "event", "order", "reference")
 	}
 	for _, row := range doc.Rows {

@@ -46,6 +46,7 @@ var (
 	MailRefused          = define("mail-refused", http.StatusConflict, "The mail cannot be sent")
 	ReferenceTaken       = define("reference-taken", http.StatusConflict, "The payment reference is in use")
 	OutcomeConflict      = define("outcome-conflict", http.StatusConflict, "The payment cannot have this outcome")
+	TillEntryRejected    = define("till-entry-rejected", http.StatusConflict, "The till entry cannot be recorded")
 	UpgradePending       = define("upgrade-pending", http.StatusConflict, "The upgrade is not finalized")
 	FeedDisabled         = define("feed-disabled", http.StatusConflict, "The feed is disabled")
 	KeyInFlight          = define("key-in-flight", http.StatusConflict, "The first request with this key is still running")
