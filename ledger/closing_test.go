@@ -214,7 +214,7 @@ func TestInterruptedClosingResumes(t *testing.T) {
 	c.publish()
 	whole := c.published()
 	for cut := range whole {
-		if cut%97 != 0 {
+		if cut%211 != 0 && whole[cut] != '\n' {
 			continue // each case is slow
 		}
 		if err := os.WriteFile(c.file, whole[:cut], 0o600); err != nil {

@@ -152,7 +152,8 @@ SELECT day, transfers, tree_size, tree_root, breaks, coalesce(accepted, '')::tex
     signed_at FROM ledger.day_closings WHERE day = sqlc.arg(day);
 
 -- name: Closings :many
-SELECT day, transfers, tree_size, tree_root, checkpoint FROM ledger.day_closings ORDER BY day;
+SELECT day, transfers, tree_size, tree_root, checkpoint, coalesce(records, '')::text AS records
+  FROM ledger.day_closings ORDER BY day;
 
 -- Returns the Merkle leaf hashes of a day's transfers, sorted by ID.
 -- name: TransferLeaves :many
@@ -190,10 +191,10 @@ SELECT sha256(coalesce(string_agg(int4send(p.part) || int8send(p.seq) || p.head,
 
 -- name: ClosingInsert :exec
 INSERT INTO ledger.day_closings(day, transfers, tree_size, tree_root, breaks, accepted, report, checkpoint, signed_by,
-    signed_at)
+    signed_at, records)
 VALUES (sqlc.arg(day), sqlc.arg(transfers), sqlc.arg(tree_size), sqlc.arg(tree_root), sqlc.arg(breaks),
     nullif(sqlc.arg(accepted)::text, ''), sqlc.arg(report), sqlc.arg(checkpoint), sqlc.arg(signed_by),
-    sqlc.arg(signed_at));
+    sqlc.arg(signed_at), sqlc.arg(records)::text);
 
 -- name: TransferGet :one
 SELECT id, source, leg, debit, credit, currency, amount, order_id, day, effective_at,

@@ -489,10 +489,10 @@ func (q *Queries) ClosingGet(ctx context.Context, day time.Time) (ClosingGetRow,
 
 const ClosingInsert = `-- name: ClosingInsert :exec
 INSERT INTO ledger.day_closings(day, transfers, tree_size, tree_root, breaks, accepted, report, checkpoint, signed_by,
-    signed_at)
+    signed_at, records)
 VALUES ($1, $2, $3, $4, $5,
     nullif($6::text, ''), $7, $8, $9,
-    $10)
+    $10, $11::text)
 `
 
 type ClosingInsertParams struct {
@@ -506,6 +506,7 @@ type ClosingInsertParams struct {
 	Checkpoint string
 	SignedBy   string
 	SignedAt   time.Time
+	Records    string
 }
 
 func (q *Queries) ClosingInsert(ctx context.Context, arg ClosingInsertParams) error {
@@ -520,6 +521,7 @@ func (q *Queries) ClosingInsert(ctx context.Context, arg ClosingInsertParams) er
 		arg.Checkpoint,
 		arg.SignedBy,
 		arg.SignedAt,
+		arg.Records,
 	)
 	return err
 }
@@ -550,7 +552,8 @@ func (q *Queries) ClosingPartsInsert(ctx context.Context, day time.Time) ([]byte
 }
 
 const Closings = `-- name: Closings :many
-SELECT day, transfers, tree_size, tree_root, checkpoint FROM ledger.day_closings ORDER BY day
+SELECT day, transfers, tree_size, tree_root, checkpoint, coalesce(records, '')::text AS records
+  FROM ledger.day_closings ORDER BY day
 `
 
 type ClosingsRow struct {
@@ -559,6 +562,7 @@ type ClosingsRow struct {
 	TreeSize   int64
 	TreeRoot   []byte
 	Checkpoint string
+	Records    string
 }
 
 func (q *Queries) Closings(ctx context.Context) ([]ClosingsRow, error) {
@@ -576,6 +580,7 @@ func (q *Queries) Closings(ctx context.Context) ([]ClosingsRow, error) {
 			&i.TreeSize,
 			&i.TreeRoot,
 			&i.Checkpoint,
+			&i.Records,
 		); err != nil {
 			return nil, err
 		}

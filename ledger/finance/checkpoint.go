@@ -22,8 +22,10 @@ type Checkpoint struct {
 	Day      string // as 2006-01-02
 	PrevSize int64  // of the previous checkpoint
 	PrevRoot tlog.Hash
-	// Stock is the SHA-256 hash over the heads of all partitions' stock journals (day_closing_parts). Each partition
-	// contributes its number, sequence number and head hash, big endian, in partition order.
+	// Stock commits to the heads of all partitions' stock journals (day_closing_parts). If the day has a records
+	// statement (Published.Records), which includes their digest, Stock is the double SHA-256 hash of the statement.
+	// Otherwise it is that digest: SHA-256 over each partition's number, sequence number and head hash, big endian, in
+	// partition order.
 	Stock    tlog.Hash
 	Breaks   int    // discrepancies that reconciliation found
 	Accepted string // the reason for signing despite discrepancies

@@ -16,6 +16,7 @@ import (
 	"golang.org/x/mod/sumdb/tlog"
 
 	"ticketrush/ledger/db"
+	"ticketrush/ledger/internal/records"
 	"ticketrush/ledger/reconcile"
 )
 
@@ -85,6 +86,9 @@ func (d *Service) Close(ctx context.Context, o CloseOptions) ([]Closed, *reconci
 			if err := d.closeDay(ctx, b.Day, o.Now); err != nil {
 				return done, nil, err
 			}
+		}
+		if err := records.AwaitWriters(ctx, db.New(d.pool)); err != nil {
+			return done, nil, fmt.Errorf("%s is closed but not signed: %w", b.Day.Format(day), err)
 		}
 		report, err := d.reconciler.run(ctx)
 		if err != nil {
@@ -159,8 +163,8 @@ func (d *Service) closeDay(ctx context.Context, of, now time.Time) error {
 	}
 }
 
-// sign stores the balances, the Merkle tree and the signed checkpoint of a closed day in one transaction. A closed day
-// no longer changes, so signing blocks no writer.
+// sign stores the balances, the Merkle tree, the records statement and the signed checkpoint of a closed day in one
+// transaction. A closed day no longer changes, so signing blocks no writer.
 func (d *Service) sign(ctx context.Context, of time.Time, report *reconcile.Report, o CloseOptions) (*Closed, error) {
 	done := &Closed{Day: of.Format(day), Report: report}
 	err := d.inTx(ctx, nil, func(tx *sql.Tx) error {
@@ -195,7 +199,11 @@ func (d *Service) sign(ctx context.Context, of time.Time, report *reconcile.Repo
 		if err != nil {
 			return err
 		}
-		copy(c.Stock[:], stock)
+		statement, err := records.New(ctx, db.New(tx), of, tlog.Hash(stock))
+		if err != nil {
+			return err
+		}
+		c.Stock = records.Binding(statement.Text())
 		if done.Checkpoint, err = c.sign(o.Key); err != nil {
 			return err
 		}
@@ -206,7 +214,7 @@ func (d *Service) sign(ctx context.Context, of time.Time, report *reconcile.Repo
 		done.Size = c.Size
 		return db.New(tx).ClosingInsert(ctx, db.ClosingInsertParams{
 			Day: of, Transfers: done.Transfers, TreeSize: c.Size, TreeRoot: c.Root[:], Breaks: int32(c.Breaks),
-			Accepted: c.Accepted, Report: text,
+			Accepted: c.Accepted, Report: text, Records: statement.Text(),
 			Checkpoint: done.Checkpoint, SignedBy: o.By, SignedAt: o.Now,
 		})
 	})

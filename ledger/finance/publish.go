@@ -3,13 +3,18 @@ package finance
 import (
 	"bytes"
 	"context"
+	"database/sql"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"os"
+	"strings"
 
 	"golang.org/x/mod/sumdb/note"
+
+	"ticketrush/ledger/db"
+	"ticketrush/ledger/internal/records"
 )
 
 // Published is one JSON line in the file of published checkpoints. A copy of that file makes later tampering with the
@@ -18,13 +23,16 @@ type Published struct {
 	Day        string `json:"day"`
 	Size       int64  `json:"size"`
 	Checkpoint string `json:"checkpoint"` // the signed note
+	// Records is the statement of the day's invoices, till entries, payouts and audit log that Checkpoint.Stock commits
+	// to. It is empty if an older program signed or published the day.
+	Records string `json:"records,omitempty"`
 }
 
 // ErrPublished means that the ledger differs from the published checkpoints.
 var ErrPublished = errors.New("the ledger is not what was published")
 
-// publishedMax is the size limit of the file of published checkpoints. At about 500 bytes per day, it suffices for
-// centuries.
+// publishedMax is the size limit of the file of published checkpoints. At about 1,100 bytes per day, it suffices for
+// more than a century.
 const publishedMax = 64 << 20
 
 // Publish appends the checkpoints that a file lacks, in date order, and returns their number. Keep the file where the
@@ -44,16 +52,16 @@ func (d *Service) Publish(ctx context.Context, path string) (int, error) {
 	if err != nil {
 		return 0, err
 	}
-	published, err := ReadPublished(text)
+	var more bytes.Buffer
+	if len(text) > 0 && text[len(text)-1] != '\n' {
+		more.WriteByte('\n') // terminates a line that a crash truncated, which may make it complete
+	}
+	published, err := ReadPublished(append(text, more.Bytes()...))
 	if err != nil {
 		return 0, fmt.Errorf("%s: %w", path, err)
 	}
 	if len(published) > len(closings) {
 		return 0, fmt.Errorf("%w: %s has %d checkpoints, the ledger %d", ErrPublished, path, len(published), len(closings))
-	}
-	var more bytes.Buffer
-	if len(text) > 0 && text[len(text)-1] != '\n' {
-		more.WriteByte('\n') // terminates a line that a crash truncated
 	}
 	for i, c := range closings {
 		if i < len(published) {
@@ -62,7 +70,8 @@ func (d *Service) Publish(ctx context.Context, path string) (int, error) {
 			}
 			continue
 		}
-		line, err := json.Marshal(Published{Day: c.Day.Format(day), Size: c.TreeSize, Checkpoint: c.Checkpoint})
+		line, err := json.Marshal(Published{Day: c.Day.Format(day), Size: c.TreeSize, Checkpoint: c.Checkpoint,
+			Records: c.Records})
 		if err != nil {
 			return 0, err
 		}
@@ -101,7 +110,7 @@ func ReadPublished(text []byte) ([]Published, error) {
 }
 
 // CheckPublished verifies that each published checkpoint is signed with key, extends the previous one, and matches the
-// tree of the ledger's transfers. It returns the number of checkpoints.
+// ledger's transfers and the other records that it covers. It returns the number of checkpoints.
 func (d *Service) CheckPublished(ctx context.Context, text []byte, key note.Verifier) (int, error) {
 	all, err := ReadPublished(text)
 	if err != nil {
@@ -112,6 +121,7 @@ func (d *Service) CheckPublished(ctx context.Context, text []byte, key note.Veri
 		return 0, err
 	}
 	prev := Checkpoint{Root: emptyRoot}
+	var signed []records.Signed
 	for _, p := range all {
 		c, err := OpenCheckpoint(p.Checkpoint, key)
 		if err != nil {
@@ -131,6 +141,29 @@ func (d *Service) CheckPublished(ctx context.Context, text []byte, key note.Veri
 				c.Day)
 		}
 		prev = *c
+		signed = append(signed, records.Signed{Day: c.Day, Stock: c.Stock, Statement: p.Records})
+	}
+	if err := d.checkRecords(ctx, signed); err != nil {
+		return 0, err
 	}
 	return len(all), nil
+}
+
+// checkRecords returns ErrPublished with each table and day whose rows differ from the signed ones.
+func (d *Service) checkRecords(ctx context.Context, signed []records.Signed) error {
+	return d.inTx(ctx, &sql.TxOptions{Isolation: sql.LevelRepeatableRead, ReadOnly: true}, func(tx *sql.Tx) error {
+		closings, err := db.New(tx).ClosingRecords(ctx)
+		if err != nil {
+			return err
+		}
+		result, err := records.Verify(ctx, db.New(tx), closings, signed)
+		if err != nil || len(result.Differences) == 0 {
+			return err
+		}
+		var list strings.Builder
+		for _, x := range result.Differences {
+			fmt.Fprintf(&list, "\n  %s: %s", x.Subject(), x.Text)
+		}
+		return fmt.Errorf("%w:%s", ErrPublished, list.String())
+	})
 }

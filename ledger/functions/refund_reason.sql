@@ -2,8 +2,8 @@
 -- an API key. Such refunds have a fingerprint and belong to no mass refund.
 
 -- Empties the reasons of the orders' requested refunds, and removes the copies that earlier versions wrote to the
--- history and the audit log. Neither table is hashed or signed. Returns the number of refunds that had a reason. It
--- runs with the owner's rights because no role may update those tables.
+-- history and the audit log. Signatures exclude this text (query RecordDigests). Returns the number of refunds that had
+-- a reason. It runs with the owner's rights because no role may update those tables.
 CREATE OR REPLACE FUNCTION ledger.refund_reasons_erase(p_orders uuid[]) RETURNS bigint
 LANGUAGE plpgsql SECURITY DEFINER SET search_path = ledger, pg_temp AS $$
 DECLARE

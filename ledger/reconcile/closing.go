@@ -3,13 +3,16 @@ package reconcile
 import (
 	"context"
 	"database/sql"
+	"encoding/base64"
 	"fmt"
+	"strings"
 	"time"
 
 	"golang.org/x/mod/sumdb/tlog"
 
 	"ticketrush/ledger"
 	"ticketrush/ledger/db"
+	"ticketrush/ledger/internal/records"
 	"ticketrush/room/merkle"
 )
 
@@ -22,6 +25,8 @@ var closingChecks = []check{
 		run: checkClosedBalances, global: true},
 	{name: "signed stock", about: "the chains of stock contain what was signed at the last closing",
 		run: checkClosedParts, global: true},
+	{name: "signed rows", about: "the invoices, till entries, payouts and audit log of signed days are unchanged",
+		run: checkSignedRecords, global: true},
 }
 
 // leafBatchSize is the number of leaves that one query reads.
@@ -147,4 +152,47 @@ func checkClosedParts(ctx context.Context, r *reconciler) error {
 			p.Day.Format(time.DateOnly))
 	}
 	return err
+}
+
+// checkSignedRecords compares each closing with its checkpoint, and the records of its day with its statement. It has
+// no key, so it does not verify the signatures.
+func checkSignedRecords(ctx context.Context, r *reconciler) error {
+	closings, err := r.q.ClosingRecords(ctx)
+	if err != nil {
+		return err
+	}
+	signed := make([]records.Signed, len(closings))
+	prev := db.ClosingRecordsRow{}
+	emptyRoot := new(merkle.Edge).Root()
+	prev.TreeRoot = emptyRoot[:]
+	for i, c := range closings {
+		signed[i].Day = c.Day.Format(time.DateOnly)
+		_, rest, _ := strings.Cut(c.Checkpoint, "\nstock ")
+		stock, _, _ := strings.Cut(rest, "\n")
+		signed[i].Stock, _ = tlog.ParseHash(stock) // if invalid, it matches no statement
+		if !strings.Contains(c.Checkpoint, checkpointBody(c, prev, stock)) || c.Transfers != c.TreeSize-prev.TreeSize {
+			r.addBreak("day_closings of day "+signed[i].Day, "its columns are not what its checkpoint states")
+		}
+		prev = c
+	}
+	result, err := records.Verify(ctx, r.q, closings, signed)
+	if err != nil {
+		return err
+	}
+	r.addRows(result.Rows)
+	for _, d := range result.Differences {
+		r.addBreak(d.Subject(), "%s", d.Text)
+	}
+	return nil
+}
+
+// checkpointBody returns the text that a closing's checkpoint must have between its origin and its signature.
+func checkpointBody(c, prev db.ClosingRecordsRow, stock string) string {
+	b64 := base64.StdEncoding.EncodeToString
+	body := fmt.Sprintf("\n%d\n%s\nday %s\nprevious %d %s\nstock %s\nbreaks %d\n", c.TreeSize, b64(c.TreeRoot),
+		c.Day.Format(time.DateOnly), prev.TreeSize, b64(prev.TreeRoot), stock, c.Breaks)
+	if c.Accepted != "" {
+		body += "accepted " + c.Accepted + "\n"
+	}
+	return body + "\n"
 }
