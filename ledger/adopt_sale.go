@@ -9,6 +9,7 @@ import (
 	"github.com/google/uuid"
 
 	"ticketrush/ledger/db"
+	"ticketrush/ledger/internal/flushenc"
 	"ticketrush/stockd/order/steps"
 	"ticketrush/stockd/stock"
 )
@@ -159,11 +160,11 @@ func (a *adoption) pay(ctx context.Context, sale *LostSale, order *Order,
 	if order.Segment = sale.Lines[0].Seat.Segment(); wide {
 		order.Segment = 0
 	}
-	open := db.AdoptionOpenOrderParams{OrderID: p.OrderID, Attempt: p.Attempt, Hold: hold, Payment: p.ID,
-		Provider: p.Provider, Ref: p.ProviderRef, Amount: p.Amount, Currency: p.Currency, Now: a.now}
+	open := db.AdoptionOpenOrderParams{OrderID: p.OrderID, Attempt: p.Attempt, Hold: hold, Payment: p.ID, Now: a.now,
+		Provider: p.Provider, Ref: p.ProviderRef, Amount: p.Amount, Currency: p.Currency, Taxes: flushenc.Taxes(sale.Lines)}
 	for _, l := range sale.Lines {
 		open.Seats, open.Types = append(open.Seats, int64(l.Seat)), append(open.Types, l.Type)
-		open.Faces, open.Fees, open.Taxes = append(open.Faces, l.Face), append(open.Fees, l.Fee), append(open.Taxes, l.Tax)
+		open.Faces, open.Fees = append(open.Faces, l.Face), append(open.Fees, l.Fee)
 	}
 	attempt, err := a.q.AdoptionOpenOrder(ctx, open)
 	if err != nil {

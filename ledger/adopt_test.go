@@ -85,6 +85,24 @@ func (b *bench) wideHold(seat, unit stock.SeatID) {
 	}
 }
 
+func TestAdoptionKeepsTaxRates(t *testing.T) {
+	t.Parallel()
+	b := newBench(t, database(t).DSN)
+	orderID := uuid.New()
+	b.lose(uuid.New(), orderID, seatID(0), seatID(1))
+	b.recoverLoss()
+	sale := b.lostSale(orderID, seatID(0), seatID(1))
+	line := &sale.Lines[1]
+	line.Face, line.Fee, line.Tax = 4673, 252, 375 // 50.00 including 7 %, and 3.00 including 19 %
+	line.SetDetails(stock.LineDetails{7000, 19000, 48, 9346, 252, 702})
+	want := *line
+	b.adopted(b.adopter().Payment(t.Context(), sale))
+	if o, err := b.db.OrderGet(t.Context(), orderID); err != nil || o.Lines[0].Rated() || o.Lines[1].OrderLine != want {
+		t.Errorf("lines %+v, %v; want %+v", o.Lines, err, want)
+	}
+	b.wantCount(2, `ledger.transfers WHERE (leg, credit, amount) IN ((20001, '2300:7', 327), (20002, '2300:19', 48))`)
+}
+
 func TestAdoptPaymentFromEverySurvivingState(t *testing.T) {
 	t.Parallel()
 	b := newBench(t, database(t).DSN)

@@ -5,6 +5,7 @@ import (
 	"context"
 	"crypto/sha256"
 	"database/sql"
+	"encoding/json"
 	"fmt"
 	"slices"
 	"time"
@@ -77,6 +78,8 @@ type Tier struct {
 	Face         int64
 	Fee          int64
 	Tax          int64
+	stock.Rates
+	TaxIncluded bool `json:"tax_included"`
 }
 
 // SegmentInfo is the catalog entry of a segment.
@@ -214,17 +217,11 @@ func (l *DB) insertLayout(ctx context.Context, tx *db.Queries, id stock.EventID,
 }
 
 func insertTiers(ctx context.Context, tx *db.Queries, id stock.EventID, list []Tier) error {
-	tiers := db.TierInsertParams{Event: int32(id)}
-	for _, t := range list {
-		tiers.Categories = append(tiers.Categories, t.Category)
-		tiers.Types = append(tiers.Types, t.Type)
-		tiers.CategoryNames = append(tiers.CategoryNames, t.CategoryName)
-		tiers.TypeNames = append(tiers.TypeNames, t.TypeName)
-		tiers.Faces = append(tiers.Faces, t.Face)
-		tiers.Fees = append(tiers.Fees, t.Fee)
-		tiers.Taxes = append(tiers.Taxes, t.Tax)
+	rows, err := json.Marshal(append([]Tier{}, list...))
+	if err != nil {
+		return err
 	}
-	return tx.TierInsert(ctx, tiers)
+	return tx.TierInsert(ctx, int32(id), rows)
 }
 
 // seatsPerInsert is the maximum number of seats in one INSERT statement.
@@ -293,8 +290,9 @@ func (l *DB) EventsBeside(ctx context.Context, ids []int32, known func(id uuid.U
 	}
 	for _, t := range tiers {
 		e := &events[index[t.Event]]
-		e.Tiers = append(e.Tiers, Tier{Category: t.Category, CategoryName: t.CategoryName, Type: t.Type,
-			TypeName: t.TypeName, Face: t.Face, Fee: t.Fee, Tax: t.Tax})
+		if err := json.Unmarshal(t.Prices, &e.Tiers); err != nil {
+			return nil, err
+		}
 	}
 	if err := l.addFormerTerms(ctx, unknown, func(id stock.EventID) *Event { return &events[index[id]] }); err != nil {
 		return nil, err

@@ -67,11 +67,11 @@ func (l *DB) WideOrder(ctx context.Context, hold uuid.UUID, o *stock.NewOrder, r
 	}
 	p := db.WideOrderParams{
 		ID: hold, OrderID: o.ID, Buyer: o.Buyer, Currency: o.Currency, Ip: o.ClientIP, Scope: r.Scope, Key: r.Key,
-		Fingerprint: r.Fingerprint, Now: now,
+		Fingerprint: r.Fingerprint, Now: now, Taxes: flushenc.Taxes(o.Lines),
 	}
 	for _, x := range o.Lines {
 		p.Seats, p.Types = append(p.Seats, int64(x.Seat)), append(p.Types, x.Type)
-		p.Faces, p.Fees, p.Taxes = append(p.Faces, x.Face), append(p.Fees, x.Fee), append(p.Taxes, x.Tax)
+		p.Faces, p.Fees = append(p.Faces, x.Face), append(p.Fees, x.Fee)
 	}
 	code, err := l.Queries.WideOrder(ctx, p)
 	return stock.Outcome(code), err

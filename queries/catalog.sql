@@ -53,15 +53,20 @@ SELECT id, uid, slug, name, chart, state, ver, opens_at, starts_at, venue, curre
 -- name: SectionInsert :exec
 INSERT INTO ledger.sections(event, section, name) SELECT @event::int, unnest(@sections::text[]), unnest(@names::text[]);
 
+-- tiers is the JSON form of ledger.Tier values.
 -- name: TierInsert :exec
-INSERT INTO ledger.price_tiers(event, category, type, category_name, type_name, face, fee, tax)
-SELECT @event::int, unnest(@categories::smallint[]), unnest(@types::smallint[]), unnest(@category_names::text[]),
-    unnest(@type_names::text[]),
-       unnest(@faces::bigint[]), unnest(@fees::bigint[]), unnest(@taxes::bigint[]);
+INSERT INTO ledger.price_tiers(event, category, type, category_name, type_name, face, fee, tax, tax_rate, fee_tax_rate,
+    fee_tax, tax_included)
+SELECT @event::int, (t ->> 'Category')::smallint, (t ->> 'Type')::smallint, t ->> 'category_name', t ->> 'type_name',
+       (t ->> 'Face')::bigint, (t ->> 'Fee')::bigint, (t ->> 'Tax')::bigint, (t ->> 'tax_rate')::int,
+       (t ->> 'fee_tax_rate')::int,
+       CASE WHEN t ->> 'tax_rate' IS NOT NULL THEN coalesce((t ->> 'fee_tax')::bigint, 0) END,
+       CASE WHEN t ->> 'tax_rate' IS NOT NULL THEN (t ->> 'tax_included')::boolean END
+  FROM jsonb_array_elements(@tiers::jsonb) t;
 
 -- name: TierList :many
-SELECT event, category, type, category_name, type_name, face, fee, tax FROM ledger.price_tiers
- WHERE event = ANY (@events::int[]) ORDER BY event, category, type;
+SELECT t.event, json_agg(t ORDER BY t.category, t.type)::json AS prices FROM ledger.price_tiers t
+ WHERE t.event = ANY (@events::int[]) GROUP BY t.event;
 
 -- name: SegmentInsert :exec
 INSERT INTO ledger.segments(event, segment, part, section, name, area, score, home, opened, capacity, category)

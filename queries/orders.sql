@@ -9,15 +9,16 @@ SELECT w.n::int AS n, o.event, o.hold, o.state, o.ver, o.attempt, o.buyer_ref, o
     coalesce(o.reference, '')::text AS reference, o.metadata,
     (o.state = ledger.order_state('paying') AND EXISTS (SELECT 1 FROM ledger.late_payments x
         WHERE x.order_id = w.id AND x.attempt = o.attempt OFFSET 0))::boolean AS late,
-    array_to_json(ARRAY(SELECT r FROM (
-        SELECT l.seat, l.type, l.face, l.fee, l.tax, l.refund,
+    json_strip_nulls(array_to_json(ARRAY(SELECT r FROM (
+        SELECT l.seat, l.type, l.face, l.fee, l.tax, l.refund, l.tax_rate, l.fee_tax_rate, l.fee_tax, l.list_face,
+               l.list_fee, l.list_tax,
                coalesce(s.label, (SELECT g.name || '#' || (l.seat & 16777215) FROM ledger.segments g
                    WHERE g.event = o.event AND g.segment = (l.seat >> 24)::int)) AS label,
                coalesce(s.category, (SELECT g.category FROM ledger.segments g
                    WHERE g.event = o.event AND g.segment = (l.seat >> 24)::int)) AS category
           FROM ledger.order_lines l LEFT JOIN LATERAL (SELECT x.label, x.category FROM ledger.seats x
               WHERE x.event = o.event AND x.seat = l.seat OFFSET 0) s ON true
-         WHERE l.order_id = w.id ORDER BY l.seat) r))::json AS lines,
+         WHERE l.order_id = w.id ORDER BY l.seat) r)))::json AS lines,
     array_to_json(ARRAY(SELECT r FROM (
         SELECT p.id, p.order_id AS "OrderID", p.attempt, p.provider, p.provider_ref AS "ProviderRef",
                p.pay_url AS "PayUrl", p.key, p.amount, p.currency, p.state, p.placed, p.captured, p.refunded,

@@ -2,6 +2,7 @@ package shop
 
 import (
 	"context"
+	"encoding/json"
 	"net/http"
 	"net/url"
 )
@@ -63,6 +64,7 @@ type SKU struct {
 	Face     int64  `json:"face"`
 	Fee      int64  `json:"fee"`
 	Tax      int64  `json:"tax"`
+	TaxRates
 }
 
 // TypeAccess restricts who can buy a ticket type. Access is "everybody", "code", "key" or "nobody".
@@ -78,6 +80,17 @@ type Price struct {
 	Face     int64  `json:"face"`
 	Fee      int64  `json:"fee"`
 	Tax      int64  `json:"tax"`
+	TaxRates
+}
+
+// TaxRates holds the tax rates of a price, in percent. It is zero if the price has only a tax amount. In a response,
+// the face value and the fee are always net. In a request, leave Tax and FeeTax unset to have them computed; the face
+// value and the fee are then gross if TaxIncluded is set.
+type TaxRates struct {
+	TaxRate     json.Number `json:"tax_rate,omitempty"`
+	FeeTaxRate  json.Number `json:"fee_tax_rate,omitempty"` // default: TaxRate
+	FeeTax      *int64      `json:"fee_tax,omitempty"`      // the part of the tax that is on the fee
+	TaxIncluded bool        `json:"tax_included,omitempty"`
 }
 
 // Chart is an imported seat map.

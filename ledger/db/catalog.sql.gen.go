@@ -8,6 +8,7 @@ package db
 import (
 	"context"
 	"database/sql"
+	"encoding/json"
 	"time"
 
 	"github.com/google/uuid"
@@ -896,51 +897,30 @@ func (q *Queries) TariffSales(ctx context.Context, event stock.EventID) ([]Tarif
 }
 
 const TierInsert = `-- name: TierInsert :exec
-INSERT INTO ledger.price_tiers(event, category, type, category_name, type_name, face, fee, tax)
-SELECT $1::int, unnest($2::smallint[]), unnest($3::smallint[]), unnest($4::text[]),
-    unnest($5::text[]),
-       unnest($6::bigint[]), unnest($7::bigint[]), unnest($8::bigint[])
+INSERT INTO ledger.price_tiers(event, category, type, category_name, type_name, face, fee, tax, tax_rate, fee_tax_rate,
+    fee_tax, tax_included)
+SELECT $1::int, (t ->> 'Category')::smallint, (t ->> 'Type')::smallint, t ->> 'category_name', t ->> 'type_name',
+       (t ->> 'Face')::bigint, (t ->> 'Fee')::bigint, (t ->> 'Tax')::bigint, (t ->> 'tax_rate')::int,
+       (t ->> 'fee_tax_rate')::int,
+       CASE WHEN t ->> 'tax_rate' IS NOT NULL THEN coalesce((t ->> 'fee_tax')::bigint, 0) END,
+       CASE WHEN t ->> 'tax_rate' IS NOT NULL THEN (t ->> 'tax_included')::boolean END
+  FROM jsonb_array_elements($2::jsonb) t
 `
 
-type TierInsertParams struct {
-	Event         int32
-	Categories    []int16
-	Types         []int16
-	CategoryNames []string
-	TypeNames     []string
-	Faces         []int64
-	Fees          []int64
-	Taxes         []int64
-}
-
-func (q *Queries) TierInsert(ctx context.Context, arg TierInsertParams) error {
-	_, err := q.db.ExecContext(ctx, TierInsert,
-		arg.Event,
-		pq.Array(arg.Categories),
-		pq.Array(arg.Types),
-		pq.Array(arg.CategoryNames),
-		pq.Array(arg.TypeNames),
-		pq.Array(arg.Faces),
-		pq.Array(arg.Fees),
-		pq.Array(arg.Taxes),
-	)
+// tiers is the JSON form of ledger.Tier values.
+func (q *Queries) TierInsert(ctx context.Context, event int32, tiers json.RawMessage) error {
+	_, err := q.db.ExecContext(ctx, TierInsert, event, tiers)
 	return err
 }
 
 const TierList = `-- name: TierList :many
-SELECT event, category, type, category_name, type_name, face, fee, tax FROM ledger.price_tiers
- WHERE event = ANY ($1::int[]) ORDER BY event, category, type
+SELECT t.event, json_agg(t ORDER BY t.category, t.type)::json AS prices FROM ledger.price_tiers t
+ WHERE t.event = ANY ($1::int[]) GROUP BY t.event
 `
 
 type TierListRow struct {
-	Event        stock.EventID
-	Category     int16
-	Type         int16
-	CategoryName string
-	TypeName     string
-	Face         int64
-	Fee          int64
-	Tax          int64
+	Event  stock.EventID
+	Prices json.RawMessage
 }
 
 func (q *Queries) TierList(ctx context.Context, events []int32) ([]TierListRow, error) {
@@ -952,16 +932,7 @@ func (q *Queries) TierList(ctx context.Context, events []int32) ([]TierListRow, 
 	items := []TierListRow{}
 	for rows.Next() {
 		var i TierListRow
-		if err := rows.Scan(
-			&i.Event,
-			&i.Category,
-			&i.Type,
-			&i.CategoryName,
-			&i.TypeName,
-			&i.Face,
-			&i.Fee,
-			&i.Tax,
-		); err != nil {
+		if err := rows.Scan(&i.Event, &i.Prices); err != nil {
 			return nil, err
 		}
 		items = append(items, i)

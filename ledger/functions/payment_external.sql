@@ -76,7 +76,12 @@ BEGIN
     lines AS (
         INSERT INTO ledger.order_lines(order_id, seat, type, face, fee, tax, tax_rate, fee_tax_rate, fee_tax,
             list_face, list_fee, list_tax)
-            SELECT o.order_id, l.* FROM opened o,
+            -- The JSON omits the amounts that are 0.
+            SELECT o.order_id, l.seat, l.type, l.face, l.fee, l.tax, l.tax_rate, l.fee_tax_rate,
+                   coalesce(l.fee_tax, 0 * l.tax_rate), coalesce(l.list_face, 0 * coalesce(l.list_fee, l.list_tax)),
+                   coalesce(l.list_fee, 0 * coalesce(l.list_face, l.list_tax)),
+                   coalesce(l.list_tax, 0 * coalesce(l.list_face, l.list_fee))
+              FROM opened o,
                    json_to_recordset(o.lines) l(seat bigint, type smallint, face bigint, fee bigint, tax bigint,
                        tax_rate int, fee_tax_rate int, fee_tax bigint, list_face bigint, list_fee bigint,
                        list_tax bigint)),

@@ -2760,6 +2760,10 @@ components:
         face: {$ref: '#/components/schemas/NewAmount'}
         fee: {$ref: '#/components/schemas/NewAmount'}
         tax: {$ref: '#/components/schemas/NewAmount'}
+        tax_rate: {$ref: '#/components/schemas/NewTaxRate'}
+        fee_tax_rate: {$ref: '#/components/schemas/NewTaxRate'}
+        fee_tax: {$ref: '#/components/schemas/NewAmount'}
+        tax_included: {type: boolean, description: 'face and fee are gross amounts, unless the price is sent as a response has it, with tax and fee_tax. A new price has false.'}
 
     SKU:
       type: object
@@ -2772,6 +2776,10 @@ components:
         face: {$ref: '#/components/schemas/Amount'}
         fee: {$ref: '#/components/schemas/Amount'}
         tax: {$ref: '#/components/schemas/Amount'}
+        tax_rate: {$ref: '#/components/schemas/TaxRate'}
+        fee_tax_rate: {$ref: '#/components/schemas/TaxRate'}
+        fee_tax: {type: integer, format: int64, minimum: 0, description: 'With tax rates: the part of tax that is on the fee.'}
+        tax_included: {type: boolean, description: 'With tax rates: the organiser has set gross amounts. face and fee are net either way.'}
 
     NewPrice:
       type: object
@@ -2786,6 +2794,10 @@ components:
         face: {$ref: '#/components/schemas/NewAmount'}
         fee: {$ref: '#/components/schemas/NewAmount'}
         tax: {$ref: '#/components/schemas/NewAmount'}
+        tax_rate: {$ref: '#/components/schemas/NewTaxRate'}
+        fee_tax_rate: {$ref: '#/components/schemas/NewTaxRate'}
+        fee_tax: {$ref: '#/components/schemas/NewAmount'}
+        tax_included: {type: boolean, description: 'face and fee are gross amounts, unless the price is sent as a response has it, with tax and fee_tax. A new price has false.'}
 
     NewAmount:
       description: |
@@ -2794,6 +2806,16 @@ components:
       oneOf:
         - {$ref: '#/components/schemas/Amount'}
         - {type: string, pattern: '^[0-9]+(\.[0-9]{2,3})?$', example: '50.00'}
+
+    NewTaxRate:
+      description: |
+        A percentage from 0 to 100 with at most three decimals: 19, 7.5, "7,5" or "19 %". The tax is computed from it; a tax other than 0 must agree.
+        fee_tax_rate defaults to tax_rate. In a change, an omitted rate stays, and an empty string removes it.
+      oneOf:
+        - {$ref: '#/components/schemas/TaxRate'}
+        - {type: string, example: '19 %'}
+
+    TaxRate: {type: number, description: 'A percentage. A price that has only a tax amount has no rate.', minimum: 0, maximum: 100, example: 19}
 
     PriceRow:
       type: object
@@ -2805,6 +2827,10 @@ components:
         face: {$ref: '#/components/schemas/Amount'}
         fee: {$ref: '#/components/schemas/Amount'}
         tax: {$ref: '#/components/schemas/Amount'}
+        tax_rate: {$ref: '#/components/schemas/TaxRate'}
+        fee_tax_rate: {$ref: '#/components/schemas/TaxRate'}
+        fee_tax: {type: integer, format: int64, minimum: 0, description: 'With tax rates: the part of tax that is on the fee.'}
+        tax_included: {type: boolean, description: 'With tax rates: the organiser has set gross amounts. face and fee are net either way.'}
 
     Limits:
       type: object
@@ -3483,6 +3509,9 @@ components:
         face: {$ref: '#/components/schemas/Amount'}
         fee: {$ref: '#/components/schemas/Amount'}
         tax: {$ref: '#/components/schemas/Amount'}
+        tax_rate: {$ref: '#/components/schemas/TaxRate'}
+        fee_tax_rate: {$ref: '#/components/schemas/TaxRate'}
+        fee_tax: {type: integer, format: int64, minimum: 0, description: 'With tax rates: the part of tax that is on the fee.'}
         currency: {$ref: '#/components/schemas/Currency'}
 
     SectionName: {type: string, description: 'The name of the section or area, for people.'}

@@ -38,6 +38,7 @@ type eventChange struct {
 	HoldTTL      *int              `name:"hold-ttl-s" placeholder:"N" help:"TTL of a new hold, in seconds."`
 	MaxHoldTTL   *int              `name:"max-hold-ttl-s" placeholder:"N" help:"Maximum TTL of a hold including extensions, in seconds."`
 	settingFlags
+	eventflags.TaxFlags
 	Reason string `help:"Reason to record in the audit log."`
 	DryRun bool   `help:"Validate and show the result without changing anything."`
 }
@@ -48,7 +49,7 @@ func (e *eventChange) Run(ctx context.Context, con console) error {
 	if err != nil {
 		return err
 	}
-	if len(change)+len(e.Price)+len(e.RemovePrice) == 0 {
+	if len(change)+len(e.Price)+len(e.RemovePrice) == 0 && !e.Given() {
 		return failure.ByMisuse(errors.New("nothing to change: pass --name, --price, --ends-at or another flag (see --help)"))
 	}
 	api, err := e.client()
@@ -163,11 +164,14 @@ func (e *eventChange) addPrices(ev *shop.Event, change map[string]any) error {
 			return err
 		}
 		prices = append(prices, price)
+	}
+	prices, err := e.AddRates(ev, prices)
+	if len(prices) > 0 {
 		change["prices"] = prices
 	}
 	for _, text := range e.RemovePrice {
 		removed = append(removed, eventflags.ParsePriceKey(ev, text))
 		change["remove_prices"] = removed
 	}
-	return nil
+	return err
 }

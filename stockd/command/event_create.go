@@ -24,7 +24,7 @@ type eventCreate struct {
 	Chart  string `help:"ID of an imported seat map. Overrides the chart in the JSON file."`
 	Open   bool   `help:"Put the event on sale immediately."`
 	DryRun bool   `help:"Validate and show the result without changing anything."`
-	Goods  bool   `help:"Create a sale of goods from a table with the columns sku, quantity, price and optionally name, fee and tax."`
+	Goods  bool   `help:"Create a sale of goods from a table with the columns sku, quantity, price and optionally name, fee, tax and tax rate."`
 	settingFlags
 
 	Sheet eventFlags `embed:"" group:"With a seat map or a table of SKUs"`

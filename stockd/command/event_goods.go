@@ -9,7 +9,6 @@ import (
 	"text/tabwriter"
 
 	"ticketrush/client/shop"
-	"ticketrush/ledger/money"
 	"ticketrush/stockd/command/failure"
 	"ticketrush/stockd/internal/eventflags"
 	"ticketrush/stockd/internal/stocklist"
@@ -54,6 +53,9 @@ func (e *eventCreate) fromStockList(ctx context.Context, con console, file []byt
 	if err != nil {
 		return failure.ByFile(fmt.Errorf("%s: %w", e.File, err))
 	}
+	if err := f.SetDefaults(items); err != nil {
+		return failure.ByMisuse(err)
+	}
 	con.printNotes(warnings, false)
 	maps.Copy(body, e.fields())
 	body["open"], body["stock"] = e.Open, items
@@ -77,11 +79,8 @@ func printStock(ev *shop.Event, to io.Writer) error {
 	out := tabwriter.NewWriter(to, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(out, "sku\tname\tquantity\tprice\tfee\ttax\ta unit costs")
 	for _, s := range ev.Stock {
-		fmt.Fprintf(out, "%s\t%q\t%d", s.SKU, s.Name, s.Quantity)
-		for _, amount := range []int64{s.Face, s.Fee, s.Tax, s.Face + s.Fee + s.Tax} {
-			fmt.Fprintf(out, "\t%s", money.Format(amount, ev.Currency))
-		}
-		fmt.Fprintf(out, " %s\n", ev.Currency)
+		fmt.Fprintf(out, "%s\t%q\t%d%s\n", s.SKU, s.Name, s.Quantity,
+			eventflags.FormatPrice(s.Face, s.Fee, s.Tax, s.TaxRates, ev.Currency))
 	}
 	return out.Flush()
 }

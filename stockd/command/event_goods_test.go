@@ -48,4 +48,14 @@ func TestEventCommandsSellGoods(t *testing.T) {
 	order := strings.Fields(event(true, "139.00 EUR", "sell", "drop", "--area", "EU42", "--method", "cash") + " -")[0]
 	event(true, "refunded; not restocked", "refund", order, "--no-restock")
 	event(true, `goods; room "" 12 units`, "show", "drop")
+
+	event(true, "116.81 0.00 22.19 139.00 EUR 19 % tax included",
+		create("", "--dry-run", "--slug", "taxed", "--tax-rate", "19%", "--tax-included")...)
+	event(false, `--tax-rate "190": a tax rate is a percentage`, "change", "drop", "--tax-rate", "190")
+	event(true, "92.52 0.84 6.64 100.00 EUR 7 % tax included, fee 19 %", "change", "drop", "--tax-rate", "7",
+		"--fee-tax-rate", "19", "--tax-included")
+	event(true, "100.00 0.84 7.16 108.00 EUR 7 % tax included, fee 19 %", "change", "drop", "--price", "EU43=107")
+	event(true, "100.00 0.84 7.66 108.50 EUR 7.5 % tax added, fee 19 %", "change", "drop", "--tax-rate", "7,5",
+		"--no-tax-included")
+	event(true, `→ "100.00 EUR + 0.84 fee + 7.66 tax"`, "change", "drop", "--tax-rate", "none")
 }

@@ -38,6 +38,7 @@ type eventFlags struct {
 	Limit      map[string]int `placeholder:"BY=N" help:"Purchase limit per tid (visitor), account or document."`
 	Room       string         `placeholder:"NAME" help:"The event's waiting room."`
 	Stage      string         `placeholder:"PLACE" help:"Position of the stage: top, bottom, left, right, or coordinates such as 350,20."`
+	eventflags.TaxFlags
 }
 
 // fromSheet creates an event from a seat map file and the command's flags. It validates the seat map and the event with
@@ -144,8 +145,9 @@ func (f *eventFlags) addPrices(categories []string, body map[string]any) error {
 			types = append(types, price["type"])
 		}
 	}
+	prices, err := f.AddRates(ev, prices)
 	body["prices"], body["types"] = prices, types
-	return nil
+	return err
 }
 
 var (

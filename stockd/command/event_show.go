@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"ticketrush/client/shop"
-	"ticketrush/ledger/money"
+	"ticketrush/stockd/internal/eventflags"
 )
 
 // formatVenueTime formats an RFC 3339 timestamp in the event's time zone. It returns any other string unchanged.
@@ -60,11 +60,8 @@ func printEventDetails(ev *shop.Event, to io.Writer) error {
 	}
 	fmt.Fprintf(out, "category\ttype\tface\tfee\ttax\ta ticket costs\n")
 	for _, p := range ev.Prices {
-		fmt.Fprintf(out, "%s\t%s", p.Category, p.Type)
-		for _, amount := range []int64{p.Face, p.Fee, p.Tax, p.Face + p.Fee + p.Tax} {
-			fmt.Fprintf(out, "\t%s", money.Format(amount, ev.Currency))
-		}
-		fmt.Fprintf(out, " %s\n", ev.Currency)
+		fmt.Fprintf(out, "%s\t%s%s\n", p.Category, p.Type,
+			eventflags.FormatPrice(p.Face, p.Fee, p.Tax, p.TaxRates, ev.Currency))
 	}
 	if ev.Unsold > 0 {
 		fmt.Fprintf(out, "%d more places are not on sale: their category has no price\n", ev.Unsold)

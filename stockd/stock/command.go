@@ -164,4 +164,6 @@ type OrderLine struct {
 	Face int64  `json:"face"`
 	Fee  int64  `json:"fee"`
 	Tax  int64  `json:"tax"`
+	Rates
+	ListPrice
 }

@@ -17,9 +17,10 @@ import (
 //
 // If a cell is invalid, the methods that have an ok result record the error and return a zero value and false.
 type Row struct {
-	table *table
-	line  int
-	cells []string
+	table    *table
+	line     int
+	cells    []string
+	percents []int // indexes of a workbook's cells that are formatted as percentages
 }
 
 // Line returns the row's line in the file, or its row number in the workbook.
@@ -88,6 +89,16 @@ func (r *Row) Text(column string) string {
 	if why := corruption(text); why != "" {
 		r.Fail(column, why)
 		return ""
+	}
+	return text
+}
+
+// Percent is like Text, but returns a workbook's cell that is formatted as a percentage as the spreadsheet shows it:
+// "19%" for the stored 0.19.
+func (r *Row) Percent(column string) string {
+	text := r.Text(column)
+	if number, ok := parseFinite(text); ok && slices.Contains(r.percents, r.table.header.at[r.index(column)]) {
+		return strconv.FormatFloat(number*100, 'g', 12, 64) + "%"
 	}
 	return text
 }

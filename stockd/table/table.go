@@ -177,6 +177,9 @@ func (t *table) read(r records, each func(*Row)) error {
 			continue
 		}
 		row.line, row.cells = line, cells
+		if sheet, ok := r.(*workbookRows); ok {
+			row.percents = sheet.percents
+		}
 		if !t.rejectIfLong(row) && !t.skipNonData(row) {
 			t.noteJoined(row)
 			each(row)

@@ -29,11 +29,12 @@ const (
 // workbook is the chosen sheet of an xlsx file. It streams the sheet's rows, and keeps only the shared strings and one
 // flag per cell style.
 type workbook struct {
-	sheet      worksheet
-	shared     []string
-	dateStyles []bool // by style index
-	from1904   bool   // it uses the 1904 date system of old Macs
-	textMax    int64
+	sheet         worksheet
+	shared        []string
+	dateStyles    []bool // by style index
+	percentStyles []bool
+	from1904      bool // it uses the 1904 date system of old Macs
+	textMax       int64
 }
 
 type worksheet struct {
@@ -131,22 +132,25 @@ var (
 	dates    = regexp.MustCompile(`(?i)[dmyhs]`)
 )
 
-// readStyles finds the cell styles that show a number as a date. The formats precede the styles in the part.
+// readStyles finds the cell styles that show a number as a date or a percentage. The formats precede the styles in
+// the part.
 func (w *workbook) readStyles(part *zip.File) error {
 	if part == nil {
 		return nil
 	}
-	custom := map[int]bool{}
+	custom, percent := map[int]bool{}, map[int]bool{9: true, 10: true} // the built-in 0% and 0.00%
 	return eachElement(part, func(s *partScanner, element xml.StartElement) error {
 		id, _ := strconv.Atoi(attribute(element, "numFmtId")) // 0 is the general format
 		switch {
 		case element.Name.Local == "numFmt" && s.ancestor(1) == "numFmts":
 			code, _, _ := strings.Cut(attribute(element, "formatCode"), ";")
 			code = code[:min(len(code), nameMax)] // Excel allows 255 characters
-			custom[id] = dates.MatchString(literals.ReplaceAllString(code, ""))
+			code = literals.ReplaceAllString(code, "")
+			custom[id], percent[id] = dates.MatchString(code), strings.Contains(code, "%")
 		case element.Name.Local == "xf" && s.ancestor(1) == "cellXfs":
 			isDate, isCustom := custom[id]
 			w.dateStyles = append(w.dateStyles, isDate || !isCustom && isBuiltInDate(id))
+			w.percentStyles = append(w.percentStyles, percent[id])
 		}
 		return nil
 	})

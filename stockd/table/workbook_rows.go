@@ -22,6 +22,7 @@ type workbookRows struct {
 	line     int
 	returned int // number of rows returned; line can be far larger, because empty rows are skipped
 	cells    []string
+	percents []int // indexes of the cells that are formatted as percentages
 }
 
 func (r *workbookRows) next() (int, []string, error) {
@@ -64,7 +65,7 @@ func (r *workbookRows) readRow(row xml.StartElement) error {
 		}
 		r.line = n
 	}
-	r.cells = r.cells[:0]
+	r.cells, r.percents = r.cells[:0], r.percents[:0]
 	column, size := 0, 0
 	for depth := len(r.xml.open); len(r.xml.open) >= depth; {
 		token, err := r.xml.next()
@@ -96,6 +97,10 @@ func (r *workbookRows) readRow(row xml.StartElement) error {
 			return errDamagedRow("repetition of the cell", reference)
 		}
 		r.cells[column-1] = value
+		if style, _ := strconv.Atoi(attribute(cell, "s")); style > 0 && style < len(r.percentStyles) &&
+			r.percentStyles[style] && (attribute(cell, "t") == "" || attribute(cell, "t") == "n") {
+			r.percents = append(r.percents, column-1)
+		}
 		if size += len(value); size > lineBytesMax {
 			return fmt.Errorf("has more than %d kB of text: shorten its cells", lineBytesMax>>10)
 		}

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"net/netip"
+	"slices"
 	"strings"
 	"time"
 	"unicode/utf8"
@@ -103,6 +104,8 @@ func CheckOrder(o *stock.NewOrder) error {
 		return errors.New("the order has no lines")
 	case strings.ContainsRune(o.Buyer, 0) || !utf8.ValidString(o.Buyer):
 		return errors.New("the order's buyer is not valid text")
+	case slices.ContainsFunc(o.Lines, func(l stock.OrderLine) bool { return !l.Valid(l.Tax) }):
+		return errors.New("a line of the order has invalid tax rates")
 	}
 	if o.ClientIP == "" {
 		return nil
@@ -210,7 +213,10 @@ func (a *orderArrays) add(o *stock.NewOrder, index int32) {
 
 func (a *orderArrays) list() []*array { return []*array{&a.op, &a.buyer, &a.currency, &a.ip} }
 
-type lineArrays struct{ op, seat, kind, face, fee, tax array }
+type lineArrays struct {
+	op, seat, kind, face, fee array
+	lines                     []stock.OrderLine
+}
 
 func (a *lineArrays) add(o *stock.NewOrder, index int32) {
 	for _, l := range o.Lines {
@@ -219,12 +225,16 @@ func (a *lineArrays) add(o *stock.NewOrder, index int32) {
 		a.kind.int2(l.Type)
 		a.face.int8(l.Face)
 		a.fee.int8(l.Fee)
-		a.tax.int8(l.Tax)
 	}
+	a.lines = append(a.lines, o.Lines...)
 }
 
 func (a *lineArrays) list() []*array {
-	return []*array{&a.op, &a.seat, &a.kind, &a.face, &a.fee, &a.tax}
+	var tax array
+	for _, v := range Taxes(a.lines) {
+		tax.int8(v)
+	}
+	return []*array{&a.op, &a.seat, &a.kind, &a.face, &a.fee, &tax}
 }
 
 type grantArrays struct{ op, other array }

@@ -79,6 +79,11 @@ func appendOp(b []byte, op *stock.Op) []byte {
 		for _, v := range []int64{int64(l.Seat), int64(l.Type), l.Face, l.Fee, l.Tax} {
 			b = binary.BigEndian.AppendUint64(b, uint64(v))
 		}
+		if details := l.Details(); details != stock.NoDetails {
+			for _, v := range details {
+				b = binary.BigEndian.AppendUint64(b, uint64(v))
+			}
+		}
 	}
 	return b
 }

@@ -55,6 +55,19 @@ type Event struct {
 type Tier struct {
 	Category, Type int16
 	Face, Fee, Tax int64
+	stock.Rates
+	TaxIncluded bool            // the organiser has set gross amounts
+	List        stock.ListPrice // set if a discount has changed the price
+}
+
+// Price returns the tier's amounts and tax rates.
+func (t Tier) Price() stock.Price {
+	return stock.Price{Face: t.Face, Fee: t.Fee, Tax: t.Tax, Rates: t.Rates, TaxIncluded: t.TaxIncluded}
+}
+
+// SetPrice sets the tier's amounts and tax rates.
+func (t *Tier) SetPrice(p stock.Price) {
+	t.Face, t.Fee, t.Tax, t.Rates, t.TaxIncluded = p.Face, p.Fee, p.Tax, p.Rates, p.TaxIncluded
 }
 
 // Segment is a shard of an event's inventory. A large area is split into several segments, of which the first is its

@@ -123,7 +123,8 @@ func (e *Event) addTerms(row *ledger.Event) {
 
 func tiersOf(rows []ledger.Tier) (list []Tier) {
 	for _, t := range rows {
-		list = append(list, Tier{Category: t.Category, Type: t.Type, Face: t.Face, Fee: t.Fee, Tax: t.Tax})
+		list = append(list, Tier{Category: t.Category, Type: t.Type, Face: t.Face, Fee: t.Fee, Tax: t.Tax,
+			Rates: t.Rates, TaxIncluded: t.TaxIncluded})
 	}
 	return list
 }

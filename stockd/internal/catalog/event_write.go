@@ -160,8 +160,11 @@ func validateTiers(list []Tier, categories, types []string) ([]ledger.Tier, erro
 		if t.Face < 0 || t.Fee < 0 || t.Tax < 0 {
 			problems = append(problems, fmt.Errorf("a price of category %s is negative", categories[t.Category]))
 		}
+		if !t.Valid(t.Tax) {
+			problems = append(problems, fmt.Errorf("a price of category %s has invalid tax rates", categories[t.Category]))
+		}
 		out = append(out, ledger.Tier{Category: t.Category, CategoryName: categories[t.Category], Type: t.Type,
-			TypeName: types[t.Type], Face: t.Face, Fee: t.Fee, Tax: t.Tax})
+			TypeName: types[t.Type], Face: t.Face, Fee: t.Fee, Tax: t.Tax, Rates: t.Rates, TaxIncluded: t.TaxIncluded})
 	}
 	if len(out) == 0 {
 		problems = append(problems, errors.New("it has no prices"))

@@ -289,6 +289,7 @@ func (c *checker) scalar(token []byte, t reflect.Type, pointer string) {
 			c.addError(pointer, "A boolean is not allowed here.")
 		}
 	case t == amountType: // validated by Amount.MinorUnits, which needs the currency
+	case t == percentType: // validated by Percent.Or
 	case t.Kind() == reflect.Float64:
 		if _, err := strconv.ParseFloat(string(token), 64); err != nil {
 			c.addError(pointer, "The number is too large.")
@@ -302,7 +303,7 @@ func (c *checker) scalar(token []byte, t reflect.Type, pointer string) {
 	}
 }
 
-var amountType = reflect.TypeFor[Amount]()
+var amountType, percentType = reflect.TypeFor[Amount](), reflect.TypeFor[Percent]()
 
 var pointerEscape = strings.NewReplacer("~", "~0", "/", "~1")
 

@@ -153,6 +153,7 @@ type PriceDoc struct {
 	Fee      int64  `json:"fee"`
 	Tax      int64  `json:"tax"`
 	Currency string `json:"currency"`
+	RatesDoc
 }
 
 // SeatNamesDoc holds the JSON fields that describe a seat or unit to a buyer: its section name, row and number.

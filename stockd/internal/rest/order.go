@@ -48,7 +48,7 @@ func (ev *Event) OrderLines(seats []stock.HeldSeat) []stock.OrderLine {
 	for _, seat := range seats {
 		tier, _ := ev.NodeEvent().Price(ev.NodeEvent().Category(seat.Seat), seat.Type)
 		lines = append(lines, stock.OrderLine{Seat: seat.Seat, Type: seat.Type, Face: tier.Face,
-			Fee: tier.Fee, Tax: tier.Tax})
+			Fee: tier.Fee, Tax: tier.Tax, Rates: tier.Rates, ListPrice: tier.List})
 	}
 	return lines
 }

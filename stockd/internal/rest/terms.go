@@ -31,7 +31,10 @@ func (ev *Event) WithDiscount(d stock.Discount) *Event {
 	ev.Tiers = slices.Clone(ev.Tiers)
 	for i := range ev.Tiers {
 		t := &ev.Tiers[i]
-		t.Face, t.Fee, t.Tax = d.Lower(t.Type, t.Face, t.Fee, t.Tax)
+		if lower := d.Apply(t.Type, t.Price()); lower != t.Price() {
+			t.List = stock.ListPrice{ListFace: t.Face, ListFee: t.Fee, ListTax: t.Tax}
+			t.SetPrice(lower)
+		}
 	}
 	return ev
 }

@@ -9,6 +9,7 @@ import (
 
 	"ticketrush/ledger/money"
 	"ticketrush/stockd/chart"
+	"ticketrush/stockd/stock"
 	"ticketrush/stockd/table"
 )
 
@@ -21,6 +22,10 @@ type Item struct {
 	Face     string `json:"face"` // amounts are in major units, with all decimals of the currency
 	Fee      string `json:"fee"`
 	Tax      string `json:"tax"`
+
+	TaxRate     string `json:"tax_rate,omitempty"` // percent
+	FeeTaxRate  string `json:"fee_tax_rate,omitempty"`
+	TaxIncluded *bool  `json:"tax_included,omitempty"`
 }
 
 var layout = table.Layout{Name: "stock list", Columns: []table.Column{
@@ -30,6 +35,9 @@ var layout = table.Layout{Name: "stock list", Columns: []table.Column{
 	{Name: "price", Also: []string{"face"}},
 	{Name: "fee", Optional: true},
 	{Name: "tax", Optional: true},
+	{Name: "tax rate", Also: []string{"vat rate", "tax percent", "vat percent"}, Optional: true},
+	{Name: "fee tax rate", Also: []string{"fee vat rate"}, Optional: true},
+	{Name: "tax included", Also: []string{"vat included"}, Optional: true},
 }}
 
 // limits bounds the work for a workbook, which needs few rows.
@@ -55,7 +63,15 @@ func Read(file []byte, currency string) (items []Item, warnings []string, err er
 		item := Item{Line: r.Line(), SKU: r.Label("sku"), Name: strings.Join(strings.Fields(r.Text("name")), " ")}
 		item.Quantity, _ = r.Int("quantity")
 		item.Face = readAmount(r, "price", currency, decimals)
-		item.Fee, item.Tax = readAmount(r, "fee", currency, decimals), readAmount(r, "tax", currency, decimals)
+		item.Fee, item.Tax = readAmount(r, "fee", currency, decimals), money.Format(0, currency)
+		item.TaxRate, item.FeeTaxRate = readRate(r, "tax rate"), readRate(r, "fee tax rate")
+		// Headings are matched without their signs, so "Tax %" is the column tax.
+		if r.Filled("tax") && item.TaxRate == "" && strings.Contains(r.Heading("tax")+r.Percent("tax"), "%") {
+			item.TaxRate = readRate(r, "tax")
+		} else {
+			item.Tax = readAmount(r, "tax", currency, decimals)
+		}
+		item.TaxIncluded = readIncluded(r)
 		items, unread = append(items, item), r.Unread()
 	})
 	if err != nil {
@@ -71,6 +87,38 @@ func Read(file []byte, currency string) (items []Item, warnings []string, err er
 		warnings = append(warnings, fmt.Sprintf("these columns are ignored: %q", unread))
 	}
 	return items, warnings, nil
+}
+
+// readRate returns a tax rate as a percentage, or "" for an empty cell.
+func readRate(r *table.Row, column string) string {
+	text := r.Percent(column)
+	if text == "" {
+		return ""
+	}
+	rate, err := stock.ParseTaxRate(text)
+	switch {
+	case err != nil:
+		r.Fail(column, "must be a percentage from 0 to 100 with at most three decimals, such as 19 or 7.5")
+	case rate.Thousandths > 0 && rate.Thousandths < 1000 && !strings.ContainsAny(text, "%％") &&
+		!strings.Contains(r.Heading(column), "%"):
+		r.Fail(column, "could be a fraction or a percentage: write %s%% or %s%%",
+			stock.TaxRate{Thousandths: rate.Thousandths * 100, Valid: true}, rate)
+	}
+	return rate.String()
+}
+
+// readIncluded returns whether the row's amounts include the tax, or nil for an empty cell.
+func readIncluded(r *table.Row) *bool {
+	switch strings.ToLower(r.Text("tax included")) {
+	case "":
+	case "yes", "y", "true", "1", "x", "included":
+		return new(true)
+	case "no", "n", "false", "0", "added":
+		return new(false)
+	default:
+		r.Fail("tax included", "must be yes or no")
+	}
+	return nil
 }
 
 // readAmount returns an amount with all decimals of its currency. An empty fee or tax is zero.

@@ -22,8 +22,10 @@ const (
 
 	// lineFormat encodes an order line: seat, ticket type, face value, fee and tax. Spaces separate the lines.
 	lineFormat = "%d:%d:%d:%d:%d"
+	// detailsFormat follows it if the line has tax rates or a list price; see stock.LineDetails.
+	detailsFormat = ":%d:%d:%d:%d:%d:%d"
 	// metaValueMax is Stripe's limit on the length of a metadata value. Stripe also limits metadata to 50 keys; the lines
-	// of the largest order need at most 13.
+	// of the largest order need at most 32.
 	metaValueMax = 500
 )
 
@@ -33,6 +35,9 @@ func (m metadata) addSale(sale *order.Sale) {
 	n := 1
 	for _, l := range sale.Lines {
 		line := fmt.Sprintf(lineFormat, l.Seat, l.Type, l.Face, l.Fee, l.Tax)
+		if d := l.Details(); d != stock.NoDetails {
+			line += fmt.Sprintf(detailsFormat, d[0], d[1], d[2], d[3], d[4], d[5])
+		}
 		if len(m[metaSeats+strconv.Itoa(n)])+1+len(line) > metaValueMax {
 			n++
 		}
@@ -48,8 +53,13 @@ func (m metadata) sale() (order.Sale, error) {
 	for n := 1; m[metaSeats+strconv.Itoa(n)] != ""; n++ {
 		for text := range strings.FieldsSeq(m[metaSeats+strconv.Itoa(n)]) {
 			var l stock.OrderLine
+			d := stock.NoDetails
 			_, err := fmt.Sscanf(text, lineFormat, &l.Seat, &l.Type, &l.Face, &l.Fee, &l.Tax)
-			if err != nil || min(l.Face, l.Fee, l.Tax) < 0 || l.Type < 0 || l.Type > math.MaxUint8 ||
+			if strings.Count(text, ":") > strings.Count(lineFormat, ":") {
+				_, err = fmt.Sscanf(text, lineFormat+detailsFormat, &l.Seat, &l.Type, &l.Face, &l.Fee, &l.Tax,
+					&d[0], &d[1], &d[2], &d[3], &d[4], &d[5])
+			}
+			if err != nil || !l.SetDetails(d) || min(l.Face, l.Fee, l.Tax) < 0 || l.Type < 0 || l.Type > math.MaxUint8 ||
 				len(sale.Lines) > 0 && l.Seat <= sale.Lines[len(sale.Lines)-1].Seat {
 				return sale, fmt.Errorf("%w: %s%d has the invalid entry %q", order.ErrNoSale, metaSeats, n, text)
 			}

@@ -22,6 +22,10 @@ func TestLargestSaleFitsInMetadata(t *testing.T) {
 	for i := range int32(stock.QuantityMax) {
 		in.Sale.Lines = append(in.Sale.Lines, stock.OrderLine{Seat: stock.NewSeatID(math.MaxInt32, i), Type: 255,
 			Face: math.MaxInt64, Fee: math.MaxInt64 - 1, Tax: math.MaxInt64 - 2})
+		if i > 0 && !in.Sale.Lines[i].SetDetails(stock.LineDetails{stock.TaxRateMax, stock.TaxRateMax,
+			math.MaxInt64 - 3, math.MaxInt64, math.MaxInt64 - 4, math.MaxInt64 - 5}) {
+			t.Fatal("the details are invalid")
+		}
 	}
 	created, err := d.Create(t.Context(), in)
 	if err != nil {
@@ -38,7 +42,8 @@ func TestLargestSaleFitsInMetadata(t *testing.T) {
 		t.Errorf("read %+v, %v", sale, err)
 	}
 	for key, value := range map[string]string{"ticketrush_cluster": "other", "ticketrush_attempt": "",
-		"ticketrush_seats_1": "7:0:1:1:1 7:0:1:1:1", "ticketrush_seats_2": "edited"} {
+		"ticketrush_seats_1": "7:0:1:1:1 7:0:1:1:1", "ticketrush_seats_2": "edited",
+		"ticketrush_seats_3": "7:0:1:1:1:190000:0:0:-1:-1:-1"} {
 		edited := maps.Clone(metadata)
 		edited[key] = value
 		d.bank.Set(ref, fake.Object{"metadata": edited})

@@ -208,6 +208,9 @@ func auditFields(ev *rest.Event) map[string]string {
 		if t.Tax > 0 {
 			price += " + " + money.Format(t.Tax, ev.Currency) + " tax"
 		}
+		if t.Rated() {
+			price += " (" + describeRates(t.Price()) + ")"
+		}
 		m["prices/"+rest.NameAt(ev.Categories, t.Category)+"/"+rest.NameAt(ev.Types, t.Type)] = price
 	}
 	return m
@@ -252,6 +255,9 @@ func (s *Server) changeWarnings(ev, next *rest.Event, b *EventChangeBody) (list 
 				rest.NameAt(ev.Categories, t.Category), rest.NameAt(ev.Types, t.Type), money.Format(was.Face, ev.Currency),
 				money.Format(t.Face, ev.Currency), ev.Currency)
 		}
+	}
+	if b.Prices != nil {
+		warnOfFractions(next.Tiers, warn)
 	}
 	for i, name := range next.Categories {
 		if !ev.SellsCategory(int16(i)) && next.SellsCategory(int16(i)) {

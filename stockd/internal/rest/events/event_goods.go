@@ -32,6 +32,11 @@ type stockBody struct {
 	Face     rest.Amount `json:"face"`
 	Fee      rest.Amount `json:"fee"`
 	Tax      rest.Amount `json:"tax"`
+
+	TaxRate     rest.Percent `json:"tax_rate,omitempty"`
+	FeeTaxRate  rest.Percent `json:"fee_tax_rate,omitempty"`
+	FeeTax      rest.Amount  `json:"fee_tax,omitempty"`
+	TaxIncluded *bool        `json:"tax_included,omitempty"`
 }
 
 // stockRow is a SKU in a response. Its quantity includes the units that are held or sold.
@@ -42,6 +47,7 @@ type stockRow struct {
 	Face     int64  `json:"face"`
 	Fee      int64  `json:"fee"`
 	Tax      int64  `json:"tax"`
+	ratesRow
 }
 
 func stockRows(ev *rest.Event) (rows []stockRow) {
@@ -51,7 +57,8 @@ func stockRows(ev *rest.Event) (rows []stockRow) {
 	for area := range ev.PrimarySegments() {
 		quantity, _ := ev.SegmentSize(area)
 		price, _ := ev.NodeEvent().Price(area.Category(), 0)
-		rows = append(rows, stockRow{area.Section, area.Name, quantity, price.Face, price.Fee, price.Tax})
+		rows = append(rows, stockRow{area.Section, area.Name, quantity, price.Face, price.Fee, price.Tax,
+			newRatesRow(price)})
 	}
 	return rows
 }
@@ -118,8 +125,9 @@ func (want *newEvent) setStock(items []stockBody, f *problem.FieldErrors) error 
 	want.Categories, want.Types = info.Compiled.Categories, []string{goodsType}
 	for i, item := range items {
 		tier := node.Tier{Category: int16(i)}
-		readAmounts(&tier, priceBody{Face: item.Face, Fee: item.Fee, Tax: item.Tax}, want.Currency,
-			"/stock/"+strconv.Itoa(i), f)
+		price := priceBody{Face: item.Face, Fee: item.Fee, Tax: item.Tax, TaxRate: item.TaxRate,
+			FeeTaxRate: item.FeeTaxRate, FeeTax: item.FeeTax, TaxIncluded: item.TaxIncluded}
+		readAmounts(&tier, price, want.Currency, "/stock/"+strconv.Itoa(i), f)
 		want.Tiers = append(want.Tiers, tier)
 	}
 	return nil

@@ -318,6 +318,7 @@ func (s *Server) warnings(ctx context.Context, ev *rest.Event, b *EventBody) (li
 	warnOfTimes(ev, s.Now(), warn)
 	b.warnOfOffsets(ev, warn)
 	b.warnOfCents(ev, warn)
+	warnOfFractions(ev.Tiers, warn)
 	warnOfHidden(ev, warn)
 	warnOfRefundWindow(ev, s.Now(), s.RefundWindow, warn)
 	if ev.Room != "" {

@@ -18,6 +18,11 @@ type priceBody struct {
 	Face     rest.Amount `json:"face"`
 	Fee      rest.Amount `json:"fee"`
 	Tax      rest.Amount `json:"tax"`
+
+	TaxRate     rest.Percent `json:"tax_rate,omitempty"`
+	FeeTaxRate  rest.Percent `json:"fee_tax_rate,omitempty"`
+	FeeTax      rest.Amount  `json:"fee_tax,omitempty"`
+	TaxIncluded *bool        `json:"tax_included,omitempty"`
 }
 
 // priceName identifies a price by category and ticket type.
@@ -72,21 +77,6 @@ func readPrices(ev *rest.Event, prices []priceBody, f *problem.FieldErrors) (tie
 		tiers = append(tiers, tier)
 	}
 	return tiers
-}
-
-// readAmounts copies the amounts that p has to tier. It adds errors under the JSON pointer at.
-func readAmounts(tier *node.Tier, p priceBody, currency, at string, f *problem.FieldErrors) {
-	for _, part := range []struct {
-		name string
-		from rest.Amount
-		to   *int64
-	}{{"face", p.Face, &tier.Face}, {"fee", p.Fee, &tier.Fee}, {"tax", p.Tax, &tier.Tax}} {
-		if n, wrong := part.from.MinorUnits(currency); wrong != "" {
-			f.Add(at+"/"+part.name, "%s", wrong)
-		} else if part.from != "" {
-			*part.to = n
-		}
-	}
 }
 
 // checkPriced adds an error for each ticket type without a price.

@@ -20,6 +20,7 @@ type priceRow struct {
 	Face     int64  `json:"face"`
 	Fee      int64  `json:"fee"`
 	Tax      int64  `json:"tax"`
+	ratesRow
 }
 
 type eventDoc struct {
@@ -104,8 +105,7 @@ func (s *Server) eventDoc(ev *rest.Event) eventDoc {
 	}
 	for _, t := range ev.Tiers {
 		doc.Prices = append(doc.Prices, priceRow{rest.NameAt(ev.Categories, t.Category), rest.NameAt(ev.Types, t.Type),
-			t.Face, t.Fee,
-			t.Tax})
+			t.Face, t.Fee, t.Tax, newRatesRow(t)})
 	}
 	return doc
 }

@@ -50,7 +50,8 @@ func (s *Server) holdDoc(ev *rest.Event, h *stock.HoldView) holdDoc {
 	for _, seat := range h.Seats {
 		tier, _ := ev.NodeEvent().Price(ev.NodeEvent().Category(seat.Seat), seat.Type)
 		doc.Items = append(doc.Items,
-			ev.Item(seat.Seat, seat.Type, rest.PriceDoc{Face: tier.Face, Fee: tier.Fee, Tax: tier.Tax, Currency: ev.Currency}))
+			ev.Item(seat.Seat, seat.Type, rest.PriceDoc{Face: tier.Face, Fee: tier.Fee, Tax: tier.Tax, Currency: ev.Currency,
+				RatesDoc: rest.NewRatesDoc(tier.Rates)}))
 	}
 	return doc
 }

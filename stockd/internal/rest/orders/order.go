@@ -100,7 +100,7 @@ func (s *Server) orderDocWithoutOffer(ctx context.Context, ev *rest.Event, o *le
 		return doc, err
 	}
 	for _, l := range o.Lines {
-		item := ev.Item(l.Seat, l.Type, rest.PriceDoc{Face: l.Face, Fee: l.Fee, Tax: l.Tax, Currency: o.Currency})
+		item := ev.Item(l.Seat, l.Type, rest.LinePrice(l.OrderLine, o.Currency))
 		item.State = lineState(l, refunds)
 		doc.Lines = append(doc.Lines, item)
 	}

@@ -25,7 +25,7 @@ func (s *Server) seatOfferOf(ctx context.Context, ev *rest.Event, o *ledger.Orde
 	doc := &seatOfferDoc{Until: rest.FormatTime(offer.Until), UntilIn: rest.SecondsUntil(offer.Until, s.Now())}
 	for i, l := range o.Lines[:min(len(o.Lines), len(offer.Seats))] {
 		doc.Items = append(doc.Items, ev.Item(offer.Seats[i], l.Type,
-			rest.PriceDoc{Face: l.Face, Fee: l.Fee, Tax: l.Tax, Currency: o.Currency}))
+			rest.LinePrice(l.OrderLine, o.Currency)))
 	}
 	return doc, nil
 }
