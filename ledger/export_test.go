@@ -9,6 +9,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -69,6 +70,9 @@ func TestExport(t *testing.T) {
 	c.mustClose()
 	c.sale(1, 50)
 	for _, kind := range finance.ExportKinds() {
+		if slices.Contains([]string{"journal", "accounts", "lines", "tax", "statement"}, kind) {
+			continue // see TestAccountingExports
+		}
 		table := map[string]string{"transfers": "transfers", "movements": "seat_movements", "orders": "orders",
 			"settlement": "settlement_lines", "invoices": "invoices"}[kind]
 		want := c.queryInt("SELECT count(*) FROM ledger." + table)

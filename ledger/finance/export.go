@@ -17,6 +17,7 @@ import (
 	"strings"
 	"time"
 
+	"ticketrush/ledger/db"
 	"ticketrush/stockd/stock"
 )
 
@@ -31,6 +32,10 @@ type ExportOptions struct {
 	Event    stock.EventID // 0: all
 	Slug     string        // of Event, for the name of the file
 	Now      time.Time
+
+	Organiser string      // only this organiser's events; "": all that the service may read
+	Accounts  *AccountMap // for journal; nil: the ledger's own accounts
+	Period    string      // for tax: day, month, quarter or year; "": month
 }
 
 // Manifest describes an export, with evidence that it is complete.
@@ -47,6 +52,10 @@ type Manifest struct {
 	SHA256     string        `json:"sha256"`
 	At         time.Time     `json:"at"`
 	Checkpoint string        `json:"checkpoint,omitempty"` // of the last signed day
+
+	Organiser      string `json:"organiser,omitempty"`
+	Period         string `json:"period,omitempty"`
+	AccountsSHA256 string `json:"accounts_sha256,omitempty"` // of the account mapping's file
 }
 
 // Errors of Export.
@@ -67,10 +76,12 @@ func ExportKinds() []string {
 	return names
 }
 
-// plan holds the validated options of an export: its kind, date range and locale.
+// plan holds the validated options of an export: its kind, selection and locale.
 type plan struct {
 	kind       *exportKind
 	first, end time.Time
+	event      stock.EventID
+	organiser  string
 	local      *locale // nil: none
 }
 
@@ -80,7 +91,10 @@ func (o ExportOptions) plan() (*plan, error) {
 		return nil, fmt.Errorf("%w: there is no kind %q; there are %s", ErrExport, o.Kind, strings.Join(ExportKinds(), ", "))
 	}
 	k.currencyAt = k.currencyColumn()
-	p := &plan{kind: &k, first: o.From, end: o.To}
+	p := &plan{kind: &k, first: o.From, end: o.To, event: o.Event}
+	if err := o.checkAccounting(); err != nil {
+		return nil, err
+	}
 	if !slices.Contains([]string{"csv", "jsonl", "xlsx"}, o.Format) {
 		return nil, fmt.Errorf("%w: there is no format %q; there are csv, jsonl and xlsx", ErrExport, o.Format)
 	}
@@ -120,6 +134,9 @@ func (d *Service) Export(ctx context.Context, o ExportOptions, w io.Writer) (row
 	if d.organiser != "" && !p.kind.event {
 		return 0, fmt.Errorf("%s: %w", o.Kind, ErrShared)
 	}
+	if p.organiser, err = d.exportOrganiser(ctx, o, p.kind); err != nil {
+		return 0, err
+	}
 	err = d.inTx(ctx, &sql.TxOptions{Isolation: sql.LevelRepeatableRead, ReadOnly: true}, func(tx *sql.Tx) error {
 		// A slow reader of the output leaves the session idle.
 		const session = "SET LOCAL timezone = 'UTC'; SET LOCAL datestyle = 'ISO'; SET LOCAL " +
@@ -127,10 +144,16 @@ func (d *Service) Export(ctx context.Context, o ExportOptions, w io.Writer) (row
 		if _, err := tx.ExecContext(ctx, session); err != nil {
 			return err
 		}
+		var arguments []any
+		if p.kind.arguments != nil {
+			if arguments, err = p.kind.arguments(ctx, tx, o, p); err != nil {
+				return err
+			}
+		}
 		if to, err = d.sink(ctx, tx, o, p, w); err != nil {
 			return err
 		}
-		rows, err = p.stream(ctx, tx, to.row, o.Event, d.organiser)
+		rows, err = p.stream(ctx, tx, arguments, to.row)
 		return err
 	})
 	if to == nil {
@@ -141,6 +164,23 @@ func (d *Service) Export(ctx context.Context, o ExportOptions, w io.Writer) (row
 		return rows, err
 	}
 	return rows, to.end()
+}
+
+// exportOrganiser returns the organiser to which an export is restricted, or "". The options cannot widen the
+// restriction of the service.
+func (d *Service) exportOrganiser(ctx context.Context, o ExportOptions, k *exportKind) (string, error) {
+	if o.Organiser == "" || o.Organiser == d.organiser {
+		return d.organiser, nil
+	}
+	if !k.event {
+		return "", fmt.Errorf("%w: rows of %s belong to no organiser", ErrExport, o.Kind)
+	}
+	if d.organiser == "" && ownerPattern.MatchString(o.Organiser) {
+		if exists, err := db.New(d.pool).OrganiserExists(ctx, o.Organiser); exists || err != nil {
+			return o.Organiser, err
+		}
+	}
+	return "", fmt.Errorf("%w: no event that you may read has the organiser %.80q", ErrExport, o.Organiser)
 }
 
 // sink writes the rows of an export. A nil cell is NULL; cells are valid until row returns.
@@ -160,6 +200,9 @@ func (d *Service) sink(ctx context.Context, tx *sql.Tx, o ExportOptions, p *plan
 	s, err := d.newSheet(ctx, tx, p.kind, time.Now())
 	if err != nil {
 		return nil, err
+	}
+	if o.Accounts != nil {
+		s.names = o.Accounts.names
 	}
 	if o.Format == "xlsx" {
 		b, err := newWorkbook(s, o.Kind, w)
@@ -199,9 +242,10 @@ func (l *lines) end() error {
 
 func (l *lines) close() {}
 
-func (p *plan) stream(ctx context.Context, tx *sql.Tx, each func(cells [][]byte) error, event stock.EventID,
-	organiser string) (n int64, err error) {
-	found, err := tx.QueryContext(ctx, p.kind.query, p.first, p.end, event, organiser)
+// stream runs the export's query with the selection and the kind's own arguments, and passes each row to the callback.
+func (p *plan) stream(ctx context.Context, tx *sql.Tx, arguments []any,
+	each func(cells [][]byte) error) (n int64, err error) {
+	found, err := tx.QueryContext(ctx, p.kind.query, append([]any{p.first, p.end, p.event, p.organiser}, arguments...)...)
 	if err != nil {
 		return 0, err
 	}
@@ -230,12 +274,22 @@ func (p *plan) stream(ctx context.Context, tx *sql.Tx, each func(cells [][]byte)
 // file is overwritten only if the replace parameter is true.
 func (d *Service) ExportFile(ctx context.Context, o ExportOptions, dir string, replace bool) (*Manifest, error) {
 	m := &Manifest{Kind: o.Kind, Format: o.Format, Locale: o.Locale, Event: o.Event,
-		At: o.Now.UTC().Truncate(time.Second), File: o.file()}
+		At: o.Now.UTC().Truncate(time.Second), File: o.file(), Organiser: o.Organiser, Period: o.Period}
+	if o.Accounts != nil {
+		m.AccountsSHA256 = o.Accounts.sha256
+	}
 	if !o.From.IsZero() {
 		m.From = o.From.Format(day)
 	}
 	if !o.To.IsZero() {
 		m.To = o.To.Format(day)
+	}
+	p, err := o.plan()
+	if err != nil {
+		return nil, err
+	}
+	if _, err := d.exportOrganiser(ctx, o, p.kind); err != nil { // the organiser is part of the file's name
+		return nil, err
 	}
 	if err := os.MkdirAll(dir, 0o750); err != nil {
 		return nil, err
@@ -280,6 +334,9 @@ func (d *Service) ExportFile(ctx context.Context, o ExportOptions, dir string, r
 // file returns a file name that describes the export.
 func (o ExportOptions) file() string {
 	name := o.Kind
+	if o.Organiser != "" {
+		name += "-" + o.Organiser
+	}
 	if o.Event != 0 {
 		name += "-" + cmp.Or(o.Slug, fmt.Sprintf("event%d", o.Event))
 	}

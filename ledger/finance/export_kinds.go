@@ -1,6 +1,8 @@
 package finance
 
 import (
+	"context"
+	"database/sql"
 	"slices"
 
 	"ticketrush/ledger/db"
@@ -18,6 +20,7 @@ const (
 	// units, whose name lacks the suffix _minor.
 	asMinor
 	asTime // RFC 3339 in UTC; in sheets the time zone of the business
+	asFlag // true or false
 )
 
 // column is one column of an export.
@@ -31,12 +34,17 @@ type exportKind struct {
 	query   string
 	columns []column
 	event   bool // rows belong to events
+	// arguments returns the query's arguments after the first day, last day, event and organiser. It may be nil.
+	arguments func(context.Context, *sql.Tx, ExportOptions, *plan) ([]any, error)
 
 	currencyAt int // index of the currency
 }
 
 // exportKinds describes every kind of export. Columns are listed in the order in which the query returns them.
 var exportKinds = map[string]exportKind{
+	"journal": journalExport, "accounts": accountsExport, "lines": linesExport, "tax": taxExport,
+	"statement": statementExport,
+
 	"transfers": {query: db.ExportTransfers, event: true, columns: []column{
 		{"id", asNumber}, {"day", asDay}, {"source", asText}, {"leg", asNumber}, {"debit", asNamed}, {"credit", asNamed},
 		{"currency", asText}, {"amount_minor", asMinor},

@@ -21,7 +21,7 @@ func appendCSV(b []byte, k *exportKind, cells [][]byte) []byte {
 		switch cell := cells[i]; c.format {
 		case asText, asDay, asNamed:
 			b = appendCell(b, cell)
-		case asNumber:
+		case asNumber, asFlag:
 			b = append(b, cell...)
 		case asMinor:
 			b = append(append(b, cell...), ',')

@@ -127,6 +127,7 @@ GET    /admin/keys                                 yes    yes   yes    yes yes  
 GET    /admin/finance/overview                     401    401   401    yes 403       403        403     403  403  yes     yes  yes   401   401
 GET    /admin/finance/detail                       401    401   401    yes 403       403        403     403  403  yes     yes  404   401   401
 GET    /admin/finance/exports/{kind}               401    401   401    yes 403       403        403     403  403  yes     yes  yes   401   401
+POST   /admin/finance/exports/{kind}               401    401   401    yes 403       403        403     403  403  yes     yes  yes   401   401
 POST   /admin/outbox/retry                         401    401   401    yes 403       403        403     403  403  403     403  403   401   401
 GET    /sandbox/pay/{payment}                      yes    yes   yes    yes yes       yes        yes     yes  yes  yes     yes  yes   yes   yes
 POST   /sandbox/pay/{payment}                      yes    yes   yes    yes yes       yes        yes     yes  yes  yes     yes  yes   yes   yes

@@ -2319,12 +2319,14 @@ paths:
       summary: Stream an export in the format of `stockd export`.
       security: [{apiKey: [finance]}]
       parameters:
-        - {name: kind, in: path, required: true, schema: {type: string, enum: [transfers, movements, orders, invoices, settlement]}}
+        - {name: kind, in: path, required: true, schema: {type: string, enum: [transfers, movements, orders, invoices, settlement, journal, accounts, lines, tax, statement]}}
         - {name: format, in: query, schema: {type: string, enum: [csv, jsonl, xlsx], default: csv}}
         - {name: locale, in: query, schema: {type: string, maxLength: 35}, description: "For csv, the locale of the spreadsheet program that will open the file.", example: de-DE}
         - {name: from, in: query, schema: {type: string, format: date}, description: The first business day.}
         - {name: to, in: query, schema: {type: string, format: date}, description: 'The last business day, which is included.'}
         - {name: event, in: query, schema: {type: string}, description: 'Only this event, by slug or ID. Settlement lines belong to no event, so their export ignores it with a warning.'}
+        - {name: organiser, in: query, schema: {type: string}, description: "Only this organiser's events. An organiser's key is always limited to its own."}
+        - {name: period, in: query, schema: {type: string, enum: [day, month, quarter, year]}, description: 'For tax, the period of each row. Default: month.'}
       responses:
         '200':
           description: The rows. If the connection is aborted, the export is incomplete.
@@ -2335,6 +2337,40 @@ paths:
         '400': {$ref: '#/components/responses/Refused'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
+        default: {$ref: '#/components/responses/Refused'}
+    post:
+      operationId: financeExportMapped
+      tags: [operation]
+      summary: Stream the journal in the caller's chart of accounts.
+      description: |
+        The body is an account mapping of at most 2 MB: a table with the columns `account`, `target` and, optionally, `target_name`. The export `accounts` is
+        its template. An invalid row gets 422 with its line, and a mapping that lacks accounts of the journal gets 400 with their numbers. Nothing is stored,
+        so the request needs no Idempotency-Key.
+      security: [{apiKey: [finance]}]
+      parameters:
+        - {name: kind, in: path, required: true, schema: {type: string, enum: [journal]}}
+        - {name: format, in: query, schema: {type: string, enum: [csv, jsonl, xlsx], default: csv}}
+        - {name: locale, in: query, schema: {type: string, maxLength: 35}, description: "For csv, the locale of the spreadsheet program that will open the file.", example: de-DE}
+        - {name: from, in: query, schema: {type: string, format: date}, description: The first business day.}
+        - {name: to, in: query, schema: {type: string, format: date}, description: 'The last business day, which is included.'}
+        - {name: event, in: query, schema: {type: string}, description: 'Only this event, by slug or ID.'}
+        - {name: organiser, in: query, schema: {type: string}, description: "Only this organiser's events. An organiser's key is always limited to its own."}
+      requestBody:
+        required: true
+        content:
+          text/csv: {schema: {type: string}}
+          application/vnd.openxmlformats-officedocument.spreadsheetml.sheet: {schema: {type: string, format: binary}}
+      responses:
+        '200':
+          description: The rows. If the connection is aborted, the export is incomplete.
+          content:
+            text/csv: {schema: {type: string}}
+            application/jsonl: {schema: {type: string}}
+            application/vnd.openxmlformats-officedocument.spreadsheetml.sheet: {schema: {type: string, format: binary}}
+        '400': {$ref: '#/components/responses/Refused'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '422': {$ref: '#/components/responses/Unprocessable'}
         default: {$ref: '#/components/responses/Refused'}
 
   /admin/outbox/retry:

@@ -122,6 +122,7 @@ func (s *server) staffRoutes() []route {
 		{http.MethodGet, "/admin/finance/overview", s.finance.GetOverview, withKey, operate},
 		{http.MethodGet, "/admin/finance/detail", s.finance.GetDetail, withKey, operate},
 		{http.MethodGet, "/admin/finance/exports/{kind}", s.finance.Export, withKey, export},
+		{http.MethodPost, "/admin/finance/exports/{kind}", s.finance.Export, withKey, export},
 	}
 }
 

@@ -9,19 +9,21 @@ import (
 
 	"ticketrush/ledger/finance"
 	"ticketrush/stockd/command/failure"
+	"ticketrush/stockd/internal/accounting"
 )
 
 type exportCommand struct {
 	ledgerFlags
-	Kind   string `arg:"" enum:"transfers,movements,orders,invoices,settlement" help:"The data to export: transfers (postings), movements (of seats), orders, invoices or settlement (provider lines)."`
+	Kind   string `arg:"" enum:"transfers,movements,orders,invoices,settlement,journal,accounts,lines,tax,statement" help:"The data to export: transfers (postings), movements (of seats), orders, invoices, settlement (provider lines), journal (daily sums of postings), accounts (template of an account mapping), lines (of paid orders), tax (by period and rate) or statement (per organiser and event)."`
 	Format string `enum:"csv,jsonl,xlsx" default:"csv" help:"Output format: csv, jsonl or xlsx (${default})."`
 	Locale string `placeholder:"de-DE" help:"Format the CSV for a spreadsheet program with this locale."`
 	Out    string `required:"" type:"path" placeholder:"DIR" help:"Output directory. It is created if necessary."`
-	Day    string `placeholder:"2026-12-31" help:"Export only this business day. Transfers are selected by posting day, other rows by when they occurred."`
+	Day    string `placeholder:"2026-12-31" help:"Export only this business day. Postings and the accounting exports are selected by posting day, other rows by when they occurred."`
 	From   string `placeholder:"2026-12-31" help:"The first business day to export."`
 	To     string `placeholder:"2026-12-31" help:"The last business day to export, inclusive."`
 	Event  string `help:"Only this event, by slug."`
 	Force  bool   `help:"Overwrite an existing file."`
+	accounting.ExportFlags
 }
 
 // Run writes the export file and its manifest.
@@ -33,7 +35,10 @@ func (e *exportCommand) Run(ctx context.Context, con console) error {
 	if e.Day != "" {
 		e.From, e.To = e.Day, e.Day
 	}
-	var err error
+	err := e.Apply(&o, con.err)
+	if err != nil {
+		return err
+	}
 	if o.From, err = parseDay("--from", e.From); err != nil {
 		return err
 	}

@@ -9,8 +9,10 @@ import (
 	"time"
 
 	"ticketrush/ledger"
+	"ticketrush/ledger/finance"
 	"ticketrush/ledger/money"
 	"ticketrush/stockd/command/failure"
+	"ticketrush/stockd/internal/accounting"
 	"ticketrush/stockd/table"
 )
 
@@ -106,12 +108,16 @@ func parseAmount(text, currency string) (int64, error) {
 
 type organiserShow struct {
 	ledgerFlags
-	JSON bool `help:"Print JSON, with amounts in minor units."`
+	JSON bool   `help:"Print JSON, with amounts in minor units."`
+	By   string `enum:"organiser,event" default:"organiser" help:"Print one row per organiser, or a statement with one row per event and payout: organiser or event (${default})."`
 }
 
 // Run prints each organiser's balance per currency.
 func (o *organiserShow) Run(ctx context.Context, con console) error {
 	return o.with(ctx, func(db *ledger.DB) error {
+		if o.By == "event" {
+			return accounting.PrintStatements(ctx, finance.New(db), o.JSON, con.out)
+		}
 		all, err := db.Organisers(ctx)
 		if err != nil {
 			return err

@@ -44,6 +44,9 @@ type Column struct {
 type Layout struct {
 	Name    string
 	Columns []Column
+	// LeadingZeros reads a workbook's number with a format such as 0000 as it is displayed: 400 becomes 0400. It applies
+	// if any of the caller's layouts sets it.
+	LeadingZeros bool
 }
 
 // Fault is an error or a warning about a table.

@@ -26,14 +26,16 @@ const (
 	uncalculated = "#FORMULA!"
 )
 
-// workbook is the chosen sheet of an xlsx file. It streams the sheet's rows, and keeps only the shared strings and one
-// flag per cell style.
+// workbook is the chosen sheet of an xlsx file. It streams the sheet's rows, and keeps only the shared strings and the
+// kind of each cell style.
 type workbook struct {
 	sheet         worksheet
 	shared        []string
 	dateStyles    []bool // by style index
 	percentStyles []bool
-	from1904      bool // it uses the 1904 date system of old Macs
+	digits        []uint8 // the number of digits that a format such as 0000 shows, or 0
+	keepZeros     bool    // see Layout.LeadingZeros
+	from1904      bool    // it uses the 1904 date system of old Macs
 	textMax       int64
 }
 
@@ -61,6 +63,7 @@ func openWorkbook(src Source, t *table) (document, error) {
 		return nil, err
 	}
 	w := &workbook{textMax: t.limits.Text}
+	w.keepZeros = slices.ContainsFunc(t.layouts, func(l Layout) bool { return l.LeadingZeros })
 	sheets, err := w.readSheetList(index, related)
 	if err != nil {
 		return nil, err
@@ -132,13 +135,14 @@ var (
 	dates    = regexp.MustCompile(`(?i)[dmyhs]`)
 )
 
-// readStyles finds the cell styles that show a number as a date or a percentage. The formats precede the styles in
-// the part.
+// readStyles finds the cell styles that show a number as a date, as a percentage or with leading zeros. The formats
+// precede the styles in the part.
 func (w *workbook) readStyles(part *zip.File) error {
 	if part == nil {
 		return nil
 	}
 	custom, percent := map[int]bool{}, map[int]bool{9: true, 10: true} // the built-in 0% and 0.00%
+	digits := map[int]uint8{}
 	return eachElement(part, func(s *partScanner, element xml.StartElement) error {
 		id, _ := strconv.Atoi(attribute(element, "numFmtId")) // 0 is the general format
 		switch {
@@ -147,10 +151,14 @@ func (w *workbook) readStyles(part *zip.File) error {
 			code = code[:min(len(code), nameMax)] // Excel allows 255 characters
 			code = literals.ReplaceAllString(code, "")
 			custom[id], percent[id] = dates.MatchString(code), strings.Contains(code, "%")
+			if w.keepZeros && strings.Trim(code, "0") == "" {
+				digits[id] = uint8(min(len(code), 255))
+			}
 		case element.Name.Local == "xf" && s.ancestor(1) == "cellXfs":
 			isDate, isCustom := custom[id]
 			w.dateStyles = append(w.dateStyles, isDate || !isCustom && isBuiltInDate(id))
 			w.percentStyles = append(w.percentStyles, percent[id])
+			w.digits = append(w.digits, digits[id])
 		}
 		return nil
 	})

@@ -124,7 +124,7 @@ func columnNumber(reference string) (column int) {
 	return column
 }
 
-// readCell returns the text of a cell. It ignores number formats, except that it marks dates.
+// readCell returns the text of a cell. It ignores number formats, except for dates and Layout.LeadingZeros.
 func (r *workbookRows) readCell(cell xml.StartElement) (string, error) {
 	value, formula, err := r.xml.content()
 	kind := attribute(cell, "t")
@@ -157,10 +157,16 @@ func (r *workbookRows) readCell(cell xml.StartElement) (string, error) {
 		if !ok {
 			break
 		}
-		if style, _ := strconv.Atoi(attribute(cell, "s")); style > 0 && style < len(r.dateStyles) && r.dateStyles[style] {
+		style, _ := strconv.Atoi(attribute(cell, "s"))
+		styled := style > 0 && style < len(r.dateStyles)
+		if styled && r.dateStyles[style] {
 			return dateMark + r.date(value), nil
 		}
-		return formatNumber(number, value), nil
+		text := formatNumber(number, value)
+		if styled && int(r.digits[style]) > len(text) && isDigits(text) {
+			text = strings.Repeat("0", int(r.digits[style])-len(text)) + text
+		}
+		return text, nil
 	}
 	return value, nil
 }

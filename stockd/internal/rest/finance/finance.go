@@ -1,6 +1,7 @@
 package finance
 
 import (
+	"bytes"
 	"cmp"
 	"errors"
 	"net/http"
@@ -54,14 +55,36 @@ func (s *Server) GetDetail(w http.ResponseWriter, r *http.Request) error {
 	return rest.WriteJSON(w, http.StatusOK, map[string]any{"tables": detail})
 }
 
-// Export handles GET /admin/finance/exports/{kind}.
+// readAccountMap reads the account mapping in a request's body.
+func (s *Server) readAccountMap(w http.ResponseWriter, r *http.Request) (m *finance.AccountMap, err error) {
+	types := []string{"text/csv", rest.WorkbookType}
+	err = s.Uploads.Parse(w, r, finance.AccountMapBytesMax, types, func(body []byte, _ string) (err error) {
+		var warnings []string
+		if m, warnings, err = finance.ReadAccountMap(bytes.NewReader(body)); err != nil {
+			return problem.InvalidField("", "The account mapping is invalid: "+err.Error()+".")
+		}
+		for _, warning := range warnings {
+			rest.Warn(w, warning)
+		}
+		return nil
+	})
+	return m, err
+}
+
+// Export handles GET /admin/finance/exports/{kind}, and POST with an account mapping as the body.
 func (s *Server) Export(w http.ResponseWriter, r *http.Request) error {
 	reports, key, err := s.requireFinanceKey(r)
 	if err != nil {
 		return err
 	}
 	q := r.URL.Query()
-	of := finance.ExportOptions{Kind: r.PathValue("kind"), Format: cmp.Or(q.Get("format"), "csv"), Locale: q.Get("locale")}
+	of := finance.ExportOptions{Kind: r.PathValue("kind"), Format: cmp.Or(q.Get("format"), "csv"), Locale: q.Get("locale"),
+		Organiser: q.Get("organiser"), Period: q.Get("period")}
+	if r.Method == http.MethodPost {
+		if of.Accounts, err = s.readAccountMap(w, r); err != nil {
+			return err
+		}
+	}
 	for name, to := range map[string]*time.Time{"from": &of.From, "to": &of.To} {
 		if text := q.Get(name); text != "" {
 			if *to, err = time.Parse(time.DateOnly, text); err != nil {

@@ -75,7 +75,7 @@ export async function ask(method, path, options) {
 
 export const get = (path, query) => ask('GET', path, {query});
 export const post = (path, body, query) => ask('POST', path, {body, query});
-export const blobOf = async (path, query) => (await send('GET', path, {query})).blob();
+export const blobOf = async (path, query, body) => (await send(body ? 'POST' : 'GET', path, {query, body})).blob();
 
 export function saveAs(name, blob) {
   const href = URL.createObjectURL(blob);
@@ -83,7 +83,7 @@ export function saveAs(name, blob) {
   setTimeout(() => URL.revokeObjectURL(href), 60_000);
 }
 
-export const download = async (name, path, query) => saveAs(name, await blobOf(path, query));
+export const download = async (name, path, query, body) => saveAs(name, await blobOf(path, query, body));
 
 export const pathOf = (event, more = '') => `/v1/events/${event.id}${more}`;
 

@@ -89,11 +89,14 @@ async function save() {
   const local = $('format').value === 'local';
   const [kind, from, to] = ['kind', 'from', 'to'].map((id) => $(id).value);
   const format = local ? 'csv' : $('format').value;
+  const organiser = kind === 'statement' && $('export-organiser').value.trim();
+  const period = kind === 'tax' && $('period').value;
+  const mapping = kind === 'journal' ? $('mapping').files[0] : undefined;
   const error = $('export-error');
   error.textContent = '';
   try {
-    await download(`${[kind, from, to].filter(Boolean).join('-')}.${format}`, `/admin/finance/exports/${kind}`,
-      {format, from, to, locale: local && navigator.language});
+    await download(`${[kind, organiser, from, to].filter(Boolean).join('-')}.${format}`, `/admin/finance/exports/${kind}`,
+      {format, from, to, organiser, period, locale: local && navigator.language}, mapping);
   } catch (e) {
     error.textContent = e.message;
   }
@@ -105,6 +108,9 @@ export async function financePage({put, signal}) {
   draw(overview);
   $('find').onsubmit = (e) => { e.preventDefault(); show($('number').value); };
   $('export').onsubmit = (e) => { e.preventDefault(); save(); };
+  $('kind').onchange = () => {
+    for (const label of $('export').querySelectorAll('[data-kind]')) label.hidden = label.dataset.kind !== $('kind').value;
+  };
   $('again').onclick = guarded(async () => {
     overview = await get('/admin/finance/overview');
     if (!signal.aborted) draw(overview);
