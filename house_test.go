@@ -142,7 +142,7 @@ var allowed = map[string][]string{
 	"stockd/internal/rest/admin": {"ledger", "stockd/internal/rest", "stockd/internal/rest/problem", "stockd/node"},
 	"stockd/internal/rest/boxoffice": {"internal/placement", "ledger", "ledger/finance", "stockd/contact",
 		"stockd/internal/rest", "stockd/internal/rest/holds", "stockd/internal/rest/problem", "stockd/locale",
-		"stockd/node", "stockd/order", "stockd/stock", "stockd/table", "stockd/internal/till"},
+		"stockd/node", "stockd/order", "stockd/stock", "stockd/table", "stockd/internal/till", "ledger/db"},
 	"stockd/internal/till": {"ledger", "ledger/db", "ledger/finance", "ledger/money", "stockd/command/failure",
 		"stockd/order"},
 	"stockd/internal/rest/events": {"ledger", "ledger/finance", "ledger/money", "pass", "stockd/chart",

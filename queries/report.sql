@@ -32,3 +32,23 @@ SELECT date_bin('15 minutes', p.at, 'epoch')::timestamptz AS at, sum(s.sold)::bi
        LATERAL (SELECT min(e.at) AS at FROM ledger.order_events e
                  WHERE e.order_id = s.order_id AND e.to_state = ledger.order_state('paid')) p
  GROUP BY 1 ORDER BY 1;
+
+-- Splits the sold tickets into paid and complimentary ones, and sums what was taken off their list prices. The rows
+-- have every key that a report groups by. at is that of QuarterSales if timed is true.
+-- name: SoldPrices :many
+SELECT s.segment, g.section, s.category, s.type, s.allocation,
+       CASE WHEN sqlc.arg(timed)::boolean THEN (SELECT date_bin('15 minutes', min(e.at), 'epoch')
+           FROM ledger.order_events e WHERE e.order_id = x.order_id AND e.to_state = ledger.order_state('paid'))
+           ELSE 'epoch' END::timestamptz AS at,
+       count(*) FILTER (WHERE x.price > 0)::bigint AS paid, sum(x.price)::bigint AS amount,
+       count(*) FILTER (WHERE x.price = 0)::bigint AS complimentary,
+       coalesce(sum(l.reduction) FILTER (WHERE x.price = 0), 0)::bigint AS complimentary_value,
+       count(*) FILTER (WHERE x.price > 0 AND l.reduction > 0)::bigint AS discounted,
+       coalesce(sum(l.reduction) FILTER (WHERE x.price > 0), 0)::bigint AS discount
+  FROM ledger.sales x JOIN ledger.seats s ON s.event = x.event AND s.seat = x.seat
+  JOIN ledger.segments g ON g.event = s.event AND g.segment = s.segment,
+       LATERAL (SELECT max(y.list_face + y.list_fee + y.list_tax - y.face - y.fee - y.tax) AS reduction
+                  FROM ledger.order_lines y WHERE y.order_id = x.order_id AND y.seat = x.seat) l
+ WHERE x.event = sqlc.arg(event) AND x.ended_seq IS NULL
+   AND x.seat NOT IN (SELECT w.seat FROM ledger.write_offs w WHERE w.event = sqlc.arg(event))
+ GROUP BY 1, 2, 3, 4, 5, 6;

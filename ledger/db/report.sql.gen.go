@@ -120,3 +120,75 @@ func (q *Queries) QuarterSales(ctx context.Context, event stock.EventID) ([]Quar
 	}
 	return items, nil
 }
+
+const SoldPrices = `-- name: SoldPrices :many
+SELECT s.segment, g.section, s.category, s.type, s.allocation,
+       CASE WHEN $1::boolean THEN (SELECT date_bin('15 minutes', min(e.at), 'epoch')
+           FROM ledger.order_events e WHERE e.order_id = x.order_id AND e.to_state = ledger.order_state('paid'))
+           ELSE 'epoch' END::timestamptz AS at,
+       count(*) FILTER (WHERE x.price > 0)::bigint AS paid, sum(x.price)::bigint AS amount,
+       count(*) FILTER (WHERE x.price = 0)::bigint AS complimentary,
+       coalesce(sum(l.reduction) FILTER (WHERE x.price = 0), 0)::bigint AS complimentary_value,
+       count(*) FILTER (WHERE x.price > 0 AND l.reduction > 0)::bigint AS discounted,
+       coalesce(sum(l.reduction) FILTER (WHERE x.price > 0), 0)::bigint AS discount
+  FROM ledger.sales x JOIN ledger.seats s ON s.event = x.event AND s.seat = x.seat
+  JOIN ledger.segments g ON g.event = s.event AND g.segment = s.segment,
+       LATERAL (SELECT max(y.list_face + y.list_fee + y.list_tax - y.face - y.fee - y.tax) AS reduction
+                  FROM ledger.order_lines y WHERE y.order_id = x.order_id AND y.seat = x.seat) l
+ WHERE x.event = $2 AND x.ended_seq IS NULL
+   AND x.seat NOT IN (SELECT w.seat FROM ledger.write_offs w WHERE w.event = $2)
+ GROUP BY 1, 2, 3, 4, 5, 6
+`
+
+type SoldPricesRow struct {
+	Segment            stock.SegmentNo
+	Section            string
+	Category           int16
+	Type               int16
+	Allocation         stock.Allocation
+	At                 time.Time
+	Paid               int64
+	Amount             int64
+	Complimentary      int64
+	ComplimentaryValue int64
+	Discounted         int64
+	Discount           int64
+}
+
+// Splits the sold tickets into paid and complimentary ones, and sums what was taken off their list prices. The rows
+// have every key that a report groups by. at is that of QuarterSales if timed is true.
+func (q *Queries) SoldPrices(ctx context.Context, timed bool, event stock.EventID) ([]SoldPricesRow, error) {
+	rows, err := q.db.QueryContext(ctx, SoldPrices, timed, event)
+	if err != nil {
+		return nil, err
+	}
+	defer rows.Close()
+	items := []SoldPricesRow{}
+	for rows.Next() {
+		var i SoldPricesRow
+		if err := rows.Scan(
+			&i.Segment,
+			&i.Section,
+			&i.Category,
+			&i.Type,
+			&i.Allocation,
+			&i.At,
+			&i.Paid,
+			&i.Amount,
+			&i.Complimentary,
+			&i.ComplimentaryValue,
+			&i.Discounted,
+			&i.Discount,
+		); err != nil {
+			return nil, err
+		}
+		items = append(items, i)
+	}
+	if err := rows.Close(); err != nil {
+		return nil, err
+	}
+	if err := rows.Err(); err != nil {
+		return nil, err
+	}
+	return items, nil
+}

@@ -81,6 +81,9 @@ func (d *Service) tables() []overviewTable {
 		{"invoices", "Missing or mismatched invoices", db.FinanceInvoiceBreaks, limit},
 		{"external", "Refunds that the shop owes for external payments", db.FinanceRefundsExternal, limit},
 		{"clearing", "Clearing accounts", db.FinanceClearing, limit},
+		{"till", "Box office takings", db.FinanceTillBalances, limit},
+		{"owed", "Open sales on invoice", db.FinanceOpenInvoices, limit},
+		{"banked", "Deposits and invoice payments", db.FinanceBankEntries, limit},
 		{"trial", "Trial balance", db.FinanceTrialBalance, limit},
 		series,
 	}

@@ -78,7 +78,7 @@ func TestBoxOffice(t *testing.T) {
 		"till": tillAddsUp, "refusals": boxOfficeRejects, "twice": boxOfficeChargesOnce, "cancelled": tillOfCancelledEvent,
 		"guests": guestsGetTickets, "faults": guestListErrors, "undone": guestListRollsBack, "race": guestListsRace,
 		"full": guestsFillVenue, "names": guestsByName, "retried": guestListIsRetried, "press": guestsOfAnAllocation,
-		"declined": guestsWhoDeclinedGetNoTickets,
+		"declined": guestsWhoDeclinedGetNoTickets, "prices": checkReportPrices,
 	} {
 		t.Run(slug, func(t *testing.T) { test(t, newBoxOfficeTest(t, c, slug)) })
 	}
@@ -117,7 +117,7 @@ func tillAddsUp(t *testing.T, c *boxOfficeTest) {
 	}
 
 	c.until("the seat is back", func() bool { return c.available() == 76 })
-	c.csv(c.path+"/report?by=allocation&locale=de", ops, "public;80;0;0;4;188,50;EUR")
+	c.csv(c.path+"/report?by=allocation&locale=de", ops, "public;80;0;0;4;188,50;EUR;3;62,83;1;50,00;0;0,00")
 	ev := c.do(0, "GET", c.path, "")
 	c.do(0, "PATCH", c.path, `{"time_zone":"Asia/Kathmandu"}`, ops, header("If-Match",
 		ev.header.Get("ETag"))).want(t, 200, "")
@@ -133,7 +133,8 @@ func tillAddsUp(t *testing.T, c *boxOfficeTest) {
 		t.Fatal(err)
 	}
 	cells, _ := book.GetRows("report-by-category")
-	if got := fmt.Sprint(amount, cells[1:]); got != "18850 [[A 1 0 0 1 88.50 EUR] [B 3 0 0 3 100.00 EUR]]" {
+	if got := fmt.Sprint(amount, cells[1:]); got != "18850 [[A 1 0 0 1 88.50 EUR 1 88.50 0 0.00 0 0.00] "+
+		"[B 3 0 0 3 100.00 EUR 2 50.00 1 50.00 0 0.00]]" {
 		t.Error(got)
 	}
 }

@@ -149,7 +149,8 @@ func guestsOfAnAllocation(t *testing.T, c *boxOfficeTest) {
 	c.invite("", "name,seat\nAda,S-1-1").want(t, 422, "invalid")
 	c.invite("allocation=press", "name,tickets\nAda,31").want(t, 422, "invalid")
 	c.invite("allocation=press", "name,tickets,seat\nAda,27\nGrace,,S-1-1").want(t, 201, "")
-	c.csv(c.path+"/report?by=allocation", ops, "public,50,0,0,0,0.00,EUR", "press,30,0,0,28,0.00,EUR")
+	c.csv(c.path+"/report?by=allocation", ops, "public,50,0,0,0,0.00,EUR,0,0.00,0,0.00,0,0.00",
+		"press,30,0,0,28,0.00,EUR,0,0.00,28,1400.00,0,0.00")
 }
 
 // guestsFillVenue checks that rows without a preference do not take the seats that later rows request.

@@ -3164,6 +3164,12 @@ components:
               paying: {type: integer, format: int64}
               sold: {type: integer, format: int64}
               amount: {type: integer, format: int64, description: 'What the sold ones cost, in minor units: face, fee and tax.'}
+              paid: {type: integer, format: int64, description: Sold tickets whose price is above 0.}
+              average: {type: integer, format: int64, description: 'The average price of the paid tickets, rounded half up; 0 if there are none.'}
+              complimentary: {type: integer, format: int64, description: Sold tickets whose price is 0.}
+              complimentary_value: {type: integer, format: int64, description: What the complimentary tickets would have cost.}
+              discounted: {type: integer, format: int64, description: Paid tickets that had a discount.}
+              discount: {type: integer, format: int64, description: The sum of their discounts.}
 
     Change:
       type: object

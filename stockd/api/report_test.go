@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/netip"
+	"strings"
 	"testing"
 
 	"ticketrush/ledger"
@@ -64,7 +65,8 @@ func TestReport(t *testing.T) {
 		if err := json.Unmarshal(r.text, &doc); err != nil {
 			t.Fatal(err)
 		}
-		if got := fmt.Sprint(doc.Rows); got != want || doc.Event != "evt_"+ev.ID.String() || doc.Currency != ev.Currency {
+		got := strings.ReplaceAll(fmt.Sprint(doc.Rows), " "+fmt.Sprint(boxoffice.Prices{}), "") // the stub has no prices
+		if got != want || doc.Event != "evt_"+ev.ID.String() || doc.Currency != ev.Currency {
 			t.Errorf("by %q: %s, want %s", by, r.text, want)
 		}
 	}

@@ -93,6 +93,8 @@ func TestTillEntries(t *testing.T) {
 	c.wantLedgerText(`SELECT balance FROM ledger.v_trial_balance WHERE account = '1000'`, "17500")
 	c.wantLedgerText(`SELECT count(*) FROM ledger.audit_log WHERE action LIKE 'till.%' AND actor = 'Ada'`, "12")
 	c.reconcile()
+	c.do(0, "GET", "/admin/finance/overview", "", ops).shows(t, `["cash on hand","EUR","50.00","45.00","5.00"]`,
+		`"EUR","50.00","40.00","10.00"]],"leads":["order `, `"deposit, reversal","cash","slip","EUR","-50.00"`)
 
 	c.execute("UPDATE ledger.identity SET halted_at = now()")
 	c.deposit("cash", 1, "during a halt").want(t, 503, "ledger-halted")
@@ -170,4 +172,38 @@ func checkInvoicePayments(t *testing.T, c *boxOfficeTest) {
 		t.Errorf("%d concurrent payments of 20.00 were accepted for 50.00, want 2", n)
 	}
 	wantOwed("[1000]")
+}
+
+// checkReportPrices sells a ticket at the full price, one with a discount and one for free.
+func checkReportPrices(t *testing.T, c *boxOfficeTest) {
+	code := saleCode(c.codes(c.slug, "tenth", 1, `"discount":{"percent":10}`)[0])
+	hold := c.do(0, "POST", c.path+"/holds", `{"items":[{"seat":"S-1-1"}]}`, c.clerk, code).want(t, 201, "")
+	order := c.do(0, "POST", "/v1/holds/"+hold.string("id")+"/order", "", c.clerk).want(t, 201, "")
+	c.do(0, "POST", "/v1/orders/"+order.string("id")+"/payments", deskPayment("cash"), c.clerk).want(t, 201, "")
+	c.sellAtDesk("cash", `{"seat":"S-1-2"}`)
+	c.sellAtDesk("free", `{"area":"floor"}`)
+	sum := func(by string) (all boxoffice.ReportRow) {
+		for _, r := range decoded[boxoffice.ReportDoc](t, c.do(0, "GET", c.path+"/report?by="+by, "",
+			bearerKey(opsKey))).Rows {
+			if r.Paid+r.Complimentary != r.Sold && all.Key == "" {
+				all.Key = "row " + r.Key + " does not add up"
+			}
+			all.Sold, all.Paid, all.Average = all.Sold+r.Sold, all.Paid+r.Paid, all.Average+r.Average*r.Paid
+			all.Complimentary, all.ComplimentaryValue = all.Complimentary+r.Complimentary,
+				all.ComplimentaryValue+r.ComplimentaryValue
+			all.Discounted, all.Discount = all.Discounted+r.Discounted, all.Discount+r.Discount
+		}
+		return all
+	}
+	c.until("the tickets are sold", func() bool { return sum("status").Sold == 3 })
+	want := boxoffice.ReportRow{Sold: 3, Prices: boxoffice.Prices{Paid: 2, Average: 2 * 4750, Complimentary: 1,
+		ComplimentaryValue: 5000, Discounted: 1, Discount: 500}}
+	for _, by := range []string{"status", "category", "type", "allocation", "hour", "section", "segment"} {
+		if got := sum(by); got != want {
+			t.Errorf("by %s: got %+v, want %+v", by, got, want)
+		}
+	}
+	c.wantLedgerText(`SELECT string_agg(concat_ws(' ', section, type, total, discount, complimentary), ', ' ORDER BY total)
+		FROM ledger.v_ticket_lines WHERE event = '`+c.slug+`'`,
+		"floor adult 0 5000 t, S adult 4500 500 f, S adult 5000 0 f")
 }

@@ -325,7 +325,7 @@ func (s *staff) checkReports() {
 	s.press("Summer concert <live>", "Reports")
 	s.expectRow("Report", "Gold|2|0|2|€110.00") // two seats are still held, and two were sold at the box office
 	s.press("Allocation")
-	s.expectRow("Report", "press|300|0|0|300|€0.00")
+	s.expectRow("Report", "press|300|0|0|300|300|€0.00")
 	s.auditScreens("report")
 	s.press("CSV")
 	s.expectDownload(concert+"-by-allocation.csv", "110.00")

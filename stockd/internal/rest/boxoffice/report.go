@@ -32,6 +32,7 @@ type ReportRow struct {
 	Paying int64  `json:"paying"`
 	Sold   int64  `json:"sold"`
 	Amount int64  `json:"amount"`
+	Prices
 }
 
 // report sums rows by key, and keeps the keys in order of first appearance.
@@ -80,6 +81,9 @@ func (s *Server) ReportEvent(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
+	if err := s.addPrices(r.Context(), ev, grouping, &sums); err != nil {
+		return err
+	}
 	empty := func(r ReportRow) bool { return r == ReportRow{Key: r.Key, Name: r.Name} }
 	doc := ReportDoc{Event: rest.PrefixEvent + ev.ID.String(), By: by, Currency: ev.Currency,
 		Rows: slices.DeleteFunc(sums.rows, empty)}
@@ -88,14 +92,16 @@ func (s *Server) ReportEvent(w http.ResponseWriter, r *http.Request) error {
 
 func (doc *ReportDoc) sheet() *finance.Spreadsheet {
 	t := &finance.Spreadsheet{Name: "report-by-" + doc.By,
-		Titles: []string{doc.By, "places", "held", "paying", "sold", "amount", "currency"}}
+		Titles: []string{doc.By, "places", "held", "paying", "sold", "amount", "currency", "paid", "average",
+			"complimentary", "complimentary_value", "discounted", "discount"}}
+	money := func(minor int64) finance.Money { return finance.Money{Minor: minor, Currency: doc.Currency} }
 	for _, row := range doc.Rows {
 		var key any = row.Key
 		if doc.By == "hour" {
 			key, _ = time.Parse(time.RFC3339, row.Key) // cannot fail: reportHours formatted it
 		}
-		t.Add(key, row.Seats, row.Held, row.Paying, row.Sold, finance.Money{Minor: row.Amount, Currency: doc.Currency},
-			doc.Currency)
+		t.Add(key, row.Seats, row.Held, row.Paying, row.Sold, money(row.Amount), doc.Currency, row.Paid, money(row.Average),
+			row.Complimentary, money(row.ComplimentaryValue), row.Discounted, money(row.Discount))
 	}
 	return t
 }
@@ -165,9 +171,7 @@ func (s *Server) reportHours(ctx context.Context, ev *rest.Event, sums *report) 
 	quarters, err := s.Node.QuarterSales(ctx, ev.Number)
 	zone := ev.Location()
 	for _, q := range quarters {
-		at := q.At.In(zone)
-		hour := at.Add(-time.Duration(at.Minute()) * time.Minute)
-		sums.add(ReportRow{Key: hour.Format(time.RFC3339), Seats: q.Sold, Sold: q.Sold, Amount: q.Amount})
+		sums.add(ReportRow{Key: hourKey(q.At, zone), Seats: q.Sold, Sold: q.Sold, Amount: q.Amount})
 	}
 	return err
 }

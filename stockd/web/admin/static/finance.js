@@ -37,7 +37,8 @@ function draw(overview) {
   // An organiser sees their own figures: the checks are of all events together.
   $('verdict').textContent = !checks.length ? '' : broken ? `${broken} ${broken === 1 ? 'mismatch' : 'mismatches'}: see below.` : `${checks.length} checks, nothing open. For a full check run stockd reconcile.`;
   $('verdict').className = broken ? 'error' : 'good';
-  $('tables').replaceChildren(...overview.tables.filter((t) => t.rows.length || !breaks.includes(t.id)).map(table));
+  const optional = [...breaks, 'till', 'owed', 'banked'];
+  $('tables').replaceChildren(...overview.tables.filter((t) => t.rows.length || !optional.includes(t.id)).map(table));
   charts(overview);
 }
 

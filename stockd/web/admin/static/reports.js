@@ -49,20 +49,29 @@ export async function reportsTab({event, query, address, again}) {
   const counts = Object.entries({
     ...(['allocation', 'section'].includes(by) && {seats: event.goods ? '#Units' : '#Places'}),
     ...(by !== 'hour' && {held: '#In baskets', paying: '#Being paid'}), sold: '#Sold',
+    ...(sum(rows, 'complimentary') > 0 && {complimentary: '#Complimentary'}),
   });
-  const line = (label, list) => [label, ...counts.map(([field]) => sum(list, field)), amount(sum(list, 'amount'))];
+  const amounts = Object.entries({...(sum(rows, 'discount') > 0 && {discount: '#Discounts'}), amount: '#Takings'});
+  const line = (label, list) =>
+    [label, ...counts.map(([field]) => sum(list, field)), ...amounts.map(([field]) => amount(sum(list, field)))];
   const [sold, takings, places] = ['sold', 'amount', 'seats'].map((field) => sum(all, field));
+  const prices = all.find((r) => r.key === 'sold') ?? {};
   return [
     figures([['Sold', number(sold), `of ${number(places)}`], ['Takings', amount(takings), 'with fees and tax'],
-      [wordFor(event, 'Average ticket'), sold ? amount(Math.round(takings / sold)) : '–'],
-      ['Full', `${number((100 * sold) / (places || 1), 1)} %`]]),
+      [wordFor(event, 'Average ticket'), prices.paid ? amount(prices.average) : '–',
+        `of ${number(prices.paid ?? 0)} paid`],
+      ['Full', `${number((100 * sold) / (places || 1), 1)} %`],
+      prices.complimentary && ['Complimentary', number(prices.complimentary),
+        prices.complimentary_value ? `worth ${amount(prices.complimentary_value)}` : ''],
+      prices.discount && ['Discounts', amount(prices.discount), `on ${number(prices.discounted)} sold`],
+    ].filter(Boolean)),
     element('nav', {className: 'chips', ariaLabel: 'Report by'},
       Object.entries(kinds).map(([kind, text]) => link(text, `${address}&by=${kind}`, kind === by))),
     sum(rows, 'sold') > 0 && div('charts', chart(wordFor(event, 'Tickets sold'), rows, 'sold', number, zone),
       chart('Takings', rows, 'amount', amount, zone)),
     card([`By ${kinds[by].toLowerCase()}`, button('Refresh', again, {className: 'quiet small'}),
       sheetButtons(`${event.slug}-by-${by}`, path, {by})],
-    table('Report', [kinds[by], ...counts.map(([, title]) => title), '#Takings'], rows.map((r) => line(r.label, [r])),
-      {empty: 'Nothing is sold yet.', total: line('Total', rows)})),
+    table('Report', [kinds[by], ...[...counts, ...amounts].map(([, title]) => title)],
+      rows.map((r) => line(r.label, [r])), {empty: 'Nothing is sold yet.', total: line('Total', rows)})),
   ];
 }

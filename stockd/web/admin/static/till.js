@@ -5,6 +5,7 @@ import {field, check, group, dialog, reasonField, wrong} from './form.js';
 import {cost, money, placeOf, wordFor} from './format.js';
 
 export const methods = {cash: 'Cash', card: 'Card', invoice: 'Invoice', free: 'Free'};
+const holdings = {cash: 'Cash on hand', card: 'Card payments', invoice: 'Open invoices'};
 const most = 20; // sales that are listed
 
 export const papers = (id, number, goods) => (goods ? ['Receipt'] : ['Tickets', 'Receipt']).map((text) =>
@@ -59,7 +60,10 @@ export async function till(events) {
         ...[r.taken, r.refunded, r.net].map((n) => money(n, r.currency))]), {empty: 'No sales on this day.'}),
     sums.rows.length > 0 && element('p', {className: sums.reconciled ? 'good' : 'error'}, sums.reconciled
       ? `The till of ${sums.day} agrees with the ledger.`
-      : 'The ledger has not posted all of this yet. Refresh in a moment; tell your operator if this stays.'));
+      : 'The ledger has not posted all of this yet. Refresh in a moment; tell your operator if this stays.'),
+    sums.bank?.balances.length > 0 && table('Not yet at the bank',
+      ['Takings', '#Start of day', '#Sales less refunds', '#Banked', '#End of day'], sums.bank.balances.map((b) =>
+        [holdings[b.method], ...[b.opening, b.net, b.banked, b.closing].map((n) => money(n, b.currency))])));
     drawSales();
   };
   const dayField = field('Day', 'day', {type: 'date', onchange: (e) => {
