@@ -107,6 +107,11 @@ func TestAccountingRoles(t *testing.T) {
 		c.clock); !errors.Is(err, ledger.ErrPayoutTooMuch) {
 		t.Errorf("finance pays out: %v", err)
 	}
+	if _, err := db.SQL().ExecContext(t.Context(), `SELECT ledger.desk_deposit(gen_random_uuid(), 'cash', 'EUR', 1, 'x',
+		'{}', now()), ledger.desk_invoice_pay(gen_random_uuid(), gen_random_uuid(), 'EUR', 1, 'x', '{}', now()),
+		ledger.desk_entry_reverse(gen_random_uuid(), gen_random_uuid(), '{}', now())`); err != nil {
+		t.Errorf("finance records till entries: %v", err)
+	}
 	wantDenied(t, db, "finance", slices.Concat(deniedToAll, deniedToReaders)...)
 	wantDenied(t, db, "finance", "INSERT INTO ledger.settlement_lines DEFAULT VALUES",
 		"INSERT INTO ledger.transfers DEFAULT VALUES", "SELECT ledger.close_open_day('2026-01-01', '2026-01-01', now())",
@@ -157,6 +162,9 @@ func TestAccountingRoles(t *testing.T) {
 		"SELECT ledger.refund_assign_unpaid('x', 'x', gen_random_uuid(), 'x', 'x', now())",
 		"SELECT ledger.refund_assign('x', 'x', gen_random_uuid(), '{}', 'x', 'x', now())",
 		"INSERT INTO ledger.settlement_withdrawals DEFAULT VALUES")
+	wantDenied(t, db, "audit", "SELECT ledger.desk_deposit(NULL, 'cash', 'EUR', 1, 'x', '{}', now())",
+		"SELECT ledger.desk_invoice_pay(NULL, NULL, 'EUR', 1, 'x', '{}', now())",
+		"SELECT ledger.desk_entry_reverse(NULL, NULL, '{}', now())")
 	wantDenied(t, db, "audit", "INSERT INTO ledger.business_day_ends DEFAULT VALUES",
 		"SELECT ledger.business_day_set('2026-01-01', 'UTC', '04:00', 'x')")
 	wantDenied(t, db, "audit", "INSERT INTO ledger.day_closings DEFAULT VALUES",
@@ -328,13 +336,17 @@ ticket_rules           ----     RIU-     R---     R---     R---
 ticket_transfers       ----     RI--     R---     R---     R---
 tickets                ----     RIu-     r---     r---     r---
 transfers              ----     RI--     R---     R---     R---
+v_accounts             ----     R---     R---     R---     R---
 v_clearing             ----     R---     R---     R---     R---
 v_clearing_accounts    ----     R---     R---     R---     R---
 v_invoice_breaks       ----     R---     R---     R---     R---
 v_invoice_sales        ----     R---     R---     R---     R---
+v_line_taxes           R---     R---     R---     R---     R---
 v_listed_units         R---     R---     R---     R---     R---
 v_order_money          ----     R---     R---     R---     R---
+v_orders               ----     R---     R---     R---     R---
 v_organisers           ----     R---     R---     R---     R---
+v_postings             ----     R---     R---     R---     R---
 v_refunds_elsewhere    ----     R---     R---     R---     R---
 v_refunds_unpaid       ----     R---     R---     R---     R---
 v_sales_postings       ----     R---     R---     R---     R---
@@ -344,6 +356,7 @@ v_seats                R---     R---     R---     R---     R---
 v_settlement_awaited   ----     R---     R---     R---     R---
 v_settlement_breaks    ----     R---     R---     R---     R---
 v_stock                ----     R---     R---     R---     R---
+v_ticket_lines         ----     R---     R---     R---     R---
 v_till_entries         ----     R---     R---     R---     R---
 v_trial_balance        ----     R---     R---     R---     R---
 waitlist               RIUD     R---     R---     R---     R---

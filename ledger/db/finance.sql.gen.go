@@ -1296,7 +1296,11 @@ const ExportMovements = `-- name: ExportMovements :many
 SELECT m.part::text, m.seq::text, m.row_no::text, e.slug, m.seat::text,
     coalesce(s.label, g.name || '#' || (m.seat & 16777215))::text AS label, m.seat_ver::text, m.kind::text,
     m.from_state::text, m.to_state::text, m.hold::text, m.order_id::text, m.attempt::text,
-       e.currency, m.price::text, m.occurred_at::text, m.recorded_at::text
+       e.currency, m.price::text, m.occurred_at::text, m.recorded_at::text,
+       (ARRAY['hold', 'extend', 'pin', 'unpin', 'release', 'expire', 'sell', 'refund', 'grant_out', 'grant_in', 'order',
+           'note', 'leg', 'unleg', 'allot'])[m.kind]::text AS kind_name,
+       (ARRAY['available', 'held', 'paying', 'sold'])[m.from_state + 1]::text AS from_state_name,
+       (ARRAY['available', 'held', 'paying', 'sold'])[m.to_state + 1]::text AS to_state_name
   FROM ledger.seat_movements m JOIN ledger.events e ON e.id = m.event LEFT
       JOIN ledger.seats s ON s.event = m.event AND s.seat = m.seat
   LEFT JOIN ledger.segments g ON g.event = m.event AND g.segment = m.seat >> 24
@@ -1308,23 +1312,26 @@ SELECT m.part::text, m.seq::text, m.row_no::text, e.slug, m.seat::text,
 `
 
 type ExportMovementsRow struct {
-	MPart       string
-	MSeq        string
-	MRowNo      string
-	Slug        string
-	MSeat       string
-	Label       string
-	MSeatVer    string
-	MKind       string
-	MFromState  string
-	MToState    string
-	MHold       string
-	MOrderID    string
-	MAttempt    string
-	Currency    string
-	MPrice      string
-	MOccurredAt string
-	MRecordedAt string
+	MPart         string
+	MSeq          string
+	MRowNo        string
+	Slug          string
+	MSeat         string
+	Label         string
+	MSeatVer      string
+	MKind         string
+	MFromState    string
+	MToState      string
+	MHold         string
+	MOrderID      string
+	MAttempt      string
+	Currency      string
+	MPrice        string
+	MOccurredAt   string
+	MRecordedAt   string
+	KindName      string
+	FromStateName string
+	ToStateName   string
 }
 
 func (q *Queries) ExportMovements(ctx context.Context, firstDay time.Time, lastDay time.Time, event int32, organiser string) ([]ExportMovementsRow, error) {
@@ -1359,6 +1366,9 @@ func (q *Queries) ExportMovements(ctx context.Context, firstDay time.Time, lastD
 			&i.MPrice,
 			&i.MOccurredAt,
 			&i.MRecordedAt,
+			&i.KindName,
+			&i.FromStateName,
+			&i.ToStateName,
 		); err != nil {
 			return nil, err
 		}

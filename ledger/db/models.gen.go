@@ -14,79 +14,144 @@ import (
 	"ticketrush/stockd/stock"
 )
 
+// The named shares of an event's stock. The public share has the number 0 and no row.
 type LedgerAllocation struct {
-	Event      stock.EventID
+	// The event (events.id).
+	Event stock.EventID
+	// The allocation's number within the event, 1 to 63.
 	Allocation stock.Allocation
-	Name       string
-	Access     string
+	// The allocation's name.
+	Name string
+	// Who may buy from it: everybody, code (with a sale code), key (with an API key) or nobody.
+	Access string
 }
 
+// The prices and refund deadlines that an event had before each change.
 type LedgerFormerTerm struct {
-	Event        stock.EventID
-	Terms        int32
-	Prices       json.RawMessage
+	// The event (events.id).
+	Event stock.EventID
+	// The number of these terms, starting at 0.
+	Terms int32
+	// The former rows of price_tiers, as a JSON array.
+	Prices json.RawMessage
+	// The former events.refunds_until.
 	RefundsUntil sql.NullTime
 }
 
+// Reservations with a deadline.
 type LedgerHold struct {
-	ID                 uuid.UUID
-	Event              stock.EventID
-	Segment            stock.SegmentNo
-	Part               int32
-	State              int16
-	Try                int32
-	Legs               []int32
-	DecidedAt          sql.NullTime
-	Generation         int32
-	Quantity           int32
-	QuotaDims          []int32
-	QuotaKeys          []uuid.UUID
-	QuotaLimits        []int32
-	QuotaSeats         []int64
-	Deadline           time.Time
-	MaxExpiresAt       time.Time
-	RemainingMs        sql.NullInt64
-	OrderID            uuid.NullUUID
-	Attempt            int32
-	RequestScope       uuid.NullUUID
-	RequestKey         uuid.NullUUID
+	// The hold's ID. The API adds the prefix hold_.
+	ID uuid.UUID
+	// The event (events.id).
+	Event stock.EventID
+	// The segment of its seats; 0 if it spans several.
+	Segment stock.SegmentNo
+	// The partition, which is the unit of ownership among nodes.
+	Part int32
+	// 0 trying, 1 held (also while it is being paid), 2 dropped, 3 ended (released, expired or sold).
+	State int16
+	// For a hold over several segments, the number of the attempt to take its seats.
+	Try int32
+	// The segments of a hold over several segments.
+	Legs []int32
+	// For a hold over several segments, when its state last changed.
+	DecidedAt sql.NullTime
+	// A counter that guards against stale operations.
+	Generation int32
+	// The number of seats and units.
+	Quantity int32
+	// The purchase limits that it counts against: 1 place, 2 account, 3 document, 4 code, 5 code per buyer, 6 terms.
+	QuotaDims []int32
+	// For each entry of quota_dims, a keyed hash of what is limited.
+	QuotaKeys []uuid.UUID
+	// For each entry of quota_dims, the limit.
+	QuotaLimits []int32
+	// For each entry of quota_dims, the seat that a document covers, or 0.
+	QuotaSeats []int64
+	// When the hold expires.
+	Deadline time.Time
+	// The latest deadline that extensions can reach.
+	MaxExpiresAt time.Time
+	// The time that was left at a planned handoff between nodes, in milliseconds, or null.
+	RemainingMs sql.NullInt64
+	// The order that was opened on it, or null.
+	OrderID uuid.NullUUID
+	// That order's payment attempt, or 0.
+	Attempt int32
+	// The scope of the idempotency key that created it; null if there was none, or if idempotency has it.
+	RequestScope uuid.NullUUID
+	// That idempotency key.
+	RequestKey uuid.NullUUID
+	// A hash of that request.
 	RequestFingerprint uuid.NullUUID
-	Units              []int64
-	UnitTypes          []int32
-	Reference          sql.NullString
-	Metadata           pqtype.NullRawMessage
-	EndedSeats         []int64
-	EndedTypes         []int32
+	// Its area units, while they have no rows in seats.
+	Units []int64
+	// For each entry of units, ticket type + 256 * allocation.
+	UnitTypes []int32
+	// The shop's own reference, or null.
+	Reference sql.NullString
+	// The shop's own data, a JSON object of strings, or null.
+	Metadata pqtype.NullRawMessage
+	// The seats of a hold that ended without an order, kept for a payment that is reported late.
+	EndedSeats []int64
+	// The ticket types of ended_seats.
+	EndedTypes []int32
 }
 
+// Payments that succeeded after their order had expired or was cancelled.
 type LedgerLatePayment struct {
-	OrderID  uuid.UUID
-	Attempt  int32
-	Payment  uuid.UUID
+	// The order (orders.id).
+	OrderID uuid.UUID
+	// The order's payment attempt.
+	Attempt int32
+	// The payment (payments.id).
+	Payment uuid.UUID
+	// Whether the provider had already collected the money.
 	Captured bool
-	State    string
-	Hold     uuid.NullUUID
-	Seats    []int64
-	Until    time.Time
+	// looking (for seats), offered (other seats), accepted, placed (it pays the order) or returned (to the buyer).
+	State string
+	// The hold of the offered seats, or null.
+	Hold uuid.NullUUID
+	// The offered seats, in the order of the seats that they replace.
+	Seats []int64
+	// The deadline after which the money is returned.
+	Until time.Time
 }
 
+// The RFC 6962 Merkle tree over the postings of signed days, ordered by day and ID.
 type LedgerMerkleHash struct {
-	Idx  int64
+	// The storage index, as golang.org/x/mod/sumdb/tlog defines it.
+	Idx int64
+	// The SHA-256 hash of a leaf or subtree.
 	Hash []byte
 }
 
+// The current state of each seat, and of the area units that have a row. It is derived from seat_movements.
 type LedgerSeat struct {
-	Event      stock.EventID
-	Seat       stock.SeatID
-	Segment    stock.SegmentNo
-	Label      string
-	Category   int16
-	State      int16
-	Ver        int32
-	Type       int16
-	Hold       uuid.NullUUID
+	// The event (events.id).
+	Event stock.EventID
+	// The seat or unit: segment * 16777216 + its index. The numbers of units are never reused.
+	Seat stock.SeatID
+	// The segment; see segments.
+	Segment stock.SegmentNo
+	// The seat's label in the chart, or the unit's area and number.
+	Label string
+	// The price category; see price_tiers. For an area, segments.category takes precedence.
+	Category int16
+	// 0 available, 1 held, 2 paying, 3 sold.
+	State int16
+	// The number of movements that the seat has made.
+	Ver int32
+	// The ticket type; see price_tiers.
+	Type int16
+	// The hold that has or bought the seat, or null.
+	Hold uuid.NullUUID
+	// The generation of that hold, which guards against stale operations.
 	Generation int32
-	OrderID    uuid.NullUUID
-	Attempt    int32
+	// The order that is paying for the seat or owns it, or null.
+	OrderID uuid.NullUUID
+	// That order's payment attempt, or 0.
+	Attempt int32
+	// The allocation that it belongs to; 0 is public.
 	Allocation stock.Allocation
 }

@@ -55,6 +55,7 @@ var exportKinds = map[string]exportKind{
 		{"seat_ver", asNumber}, {"kind", asNumber}, {"from_state", asNumber},
 		{"to_state", asNumber}, {"hold", asText}, {"order", asText}, {"attempt", asNumber}, {"currency", asText},
 		{"price_minor", asMinor}, {"occurred_at", asTime}, {"recorded_at", asTime},
+		{"kind_name", asText}, {"from_state_name", asText}, {"to_state_name", asText},
 	}},
 	"orders": {query: db.ExportOrders, event: true, columns: []column{
 		{"id", asText}, {"event", asNamed}, {"state", asText}, {"attempt", asNumber}, {"buyer_ref", asText},
