@@ -59,8 +59,8 @@ export async function newEventPage({put, go, signal}) {
       if (from.earlier || String(editor?.categories) !== String(hall.categories)) {
         const terms = from.earlier ?? {categories: hall.categories, types: ['adult']};
         editor = new PriceEditor(terms, () => f.elements.currency.value);
-        fill(prices, hint('Fee and tax are added to the price. A category without any price is not sold.'),
-          editor.root);
+        fill(prices, hint('The fee is added to the price, and so is the tax unless it is included. ',
+          'A category without any price is not sold.'), editor.root);
       }
       ready = true;
     } catch (problem) {
