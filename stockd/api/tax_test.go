@@ -29,7 +29,7 @@ func TestTaxByRate(t *testing.T) {
 		t.Run(slug, func(t *testing.T) {
 			c.t = t
 			shop := newOwnShopTest(t, c, slug)
-			c.change(slug, taxedPrices).want(t, 200, "").shows(t, "(7 % included, fee 19 %)",
+			c.change(slug, taxedPrices).want(t, 200, "").shows(t, "107.00 EUR + 2.38 fee (7 % included, fee 19 %)",
 				`"face":10000,"fee":200,"tax":738,"tax_rate":7,"fee_tax_rate":19,"fee_tax":38,"tax_included":true`)
 			c.until("both nodes have the rates", func() bool {
 				return strings.Contains(string(c.do(1, "GET", shop.path, "").text), "tax_rate")

@@ -201,11 +201,12 @@ func auditFields(ev *rest.Event) map[string]string {
 		m["access/"+name] = ev.AccessOfType(i)
 	}
 	for _, t := range ev.Tiers {
-		price := money.Format(t.Face, ev.Currency) + " " + ev.Currency
-		if t.Fee > 0 {
-			price += " + " + money.Format(t.Fee, ev.Currency) + " fee"
+		face, fee := t.Price().Amounts(t.TaxIncluded) // as the organiser has set them
+		price := money.Format(face, ev.Currency) + " " + ev.Currency
+		if fee > 0 {
+			price += " + " + money.Format(fee, ev.Currency) + " fee"
 		}
-		if t.Tax > 0 {
+		if t.Tax > 0 && !t.TaxIncluded {
 			price += " + " + money.Format(t.Tax, ev.Currency) + " tax"
 		}
 		if t.Rated() {
