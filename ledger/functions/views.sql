@@ -20,7 +20,8 @@ SELECT t.id, t.day, t.effective_at, replace(split_part(t.source, ':', 1), '-', '
   LEFT JOIN names c ON c.account = t.credit AND c.currency = t.currency
   LEFT JOIN ledger.orders o ON o.id = t.order_id
   LEFT JOIN ledger.events e
-         ON e.id = CASE WHEN t.source ~ '^event:[0-9]{1,9}(:|$)' THEN split_part(t.source, ':', 2)::int ELSE o.event END;
+         ON e.id = CASE WHEN t.source ~ '^event:[0-9]{1,9}(:|$)' THEN split_part(t.source, ':', 2)::int
+                        ELSE o.event END;
 COMMENT ON VIEW ledger.v_postings IS 'Each posting, with the names of its accounts and its event.';
 COMMENT ON COLUMN ledger.v_postings.id IS 'The posting''s number.';
 COMMENT ON COLUMN ledger.v_postings.day IS 'The business day.';
