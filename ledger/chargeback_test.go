@@ -163,6 +163,7 @@ func TestLostDisputeReversesTheSale(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			x := newTrade(t, database(t).DSN, 0)
+			x.exec(`UPDATE ledger.events SET organiser = 'arts'`)
 			order, ref := x.sale(2, 0)
 			x.wantSales(10600)
 			if c.before != nil {

@@ -56,6 +56,54 @@ func (q *Queries) InvoiceCount(ctx context.Context, event int32) (int64, error) 
 	return column_1, err
 }
 
+const LineCount = `-- name: LineCount :one
+SELECT count(*)::bigint FROM ledger.order_lines l
+ WHERE $1::int = 0 OR l.order_id IN (SELECT o.id FROM ledger.orders o WHERE o.event = $1::int)
+`
+
+func (q *Queries) LineCount(ctx context.Context, event int32) (int64, error) {
+	row := q.db.QueryRowContext(ctx, LineCount, event)
+	var column_1 int64
+	err := row.Scan(&column_1)
+	return column_1, err
+}
+
+const OrganiserRowCount = `-- name: OrganiserRowCount :one
+SELECT ((SELECT count(*) FROM ledger.payouts) + (SELECT count(e.recognised_at) FROM ledger.events e))::bigint
+`
+
+// Counts payouts and recognised events.
+func (q *Queries) OrganiserRowCount(ctx context.Context) (int64, error) {
+	row := q.db.QueryRowContext(ctx, OrganiserRowCount)
+	var column_1 int64
+	err := row.Scan(&column_1)
+	return column_1, err
+}
+
+const PaymentCount = `-- name: PaymentCount :one
+SELECT count(*)::bigint FROM ledger.payments p
+ WHERE $1::int = 0 OR p.order_id IN (SELECT o.id FROM ledger.orders o WHERE o.event = $1::int)
+`
+
+func (q *Queries) PaymentCount(ctx context.Context, event int32) (int64, error) {
+	row := q.db.QueryRowContext(ctx, PaymentCount, event)
+	var column_1 int64
+	err := row.Scan(&column_1)
+	return column_1, err
+}
+
+const PostingCount = `-- name: PostingCount :one
+SELECT count(*)::bigint FROM ledger.transfers t
+ WHERE $1::int = 0 OR t.order_id IN (SELECT o.id FROM ledger.orders o WHERE o.event = $1::int)
+`
+
+func (q *Queries) PostingCount(ctx context.Context, event int32) (int64, error) {
+	row := q.db.QueryRowContext(ctx, PostingCount, event)
+	var column_1 int64
+	err := row.Scan(&column_1)
+	return column_1, err
+}
+
 const RefundCount = `-- name: RefundCount :one
 
 SELECT count(*)::bigint FROM ledger.refunds r
@@ -65,6 +113,17 @@ SELECT count(*)::bigint FROM ledger.refunds r
 // The numbers of rows that checks examine. Event 0 means all events.
 func (q *Queries) RefundCount(ctx context.Context, event int32) (int64, error) {
 	row := q.db.QueryRowContext(ctx, RefundCount, event)
+	var column_1 int64
+	err := row.Scan(&column_1)
+	return column_1, err
+}
+
+const SettlementEntryCount = `-- name: SettlementEntryCount :one
+SELECT count(*)::bigint FROM ledger.settlement_entries
+`
+
+func (q *Queries) SettlementEntryCount(ctx context.Context) (int64, error) {
+	row := q.db.QueryRowContext(ctx, SettlementEntryCount)
 	var column_1 int64
 	err := row.Scan(&column_1)
 	return column_1, err

@@ -14,16 +14,34 @@ var moneyChecks = []check{
 		"or pinned for seconds at most", run: checkOrders},
 	{name: "tickets", about: "a live ticket for each live line of an issued order, and no other", run: checkTickets},
 	{name: "totals", about: "an order's total is its lines, and what was paid and captured for it", run: checkTotals},
-	{name: "postings", about: "what was posted for an order is its total and what was captured", run: checkPostings},
+	{name: "prices", about: "a sale's price is its order line's, and a line's tax follows from its rate",
+		run: countRows(func(ctx context.Context, r *reconciler) (int64, error) { return r.q.LineCount(ctx, r.event) })},
+	{name: "payments", about: "payments, refunds and disputes match their orders and their providers' events",
+		run: countRows(func(ctx context.Context, r *reconciler) (int64, error) { return r.q.PaymentCount(ctx, r.event) })},
+	{name: "postings", about: "each posting has a cause with these accounts and this amount, and each cause is posted",
+		run: checkPostings},
 	{name: "refunds", about: "a refund's amount is its lines', and one that is not sent is on its way", run: checkRefunds},
 	{name: "chargebacks", about: "the sale of the lines that a lost dispute has ended is reversed", run: checkChargebacks},
 	{name: "deferred", about: "a cancelled or recognised event has no deferred balance", run: checkDeferred},
+	{name: "organisers", about: "recognitions are posted, and payouts do not exceed them", global: true,
+		run: countRows(func(ctx context.Context, r *reconciler) (int64, error) { return r.q.OrganiserRowCount(ctx) })},
+	{name: "imports", about: "settlement lines add up, and count unless their file was withdrawn", global: true,
+		run: countRows(func(ctx context.Context, r *reconciler) (int64, error) { return r.q.SettlementEntryCount(ctx) })},
 	{name: "tills", about: "money taken at the desk is in one person's till, and is posted", run: checkTills},
 	{name: "loose money", about: "money that pays nothing is on its way back", run: checkLooseMoney},
 	{name: "suspense", about: "what is owed for refunds is what is on its way, to the last unit",
 		run: checkSuspense, global: true},
 	{name: "trial balance", about: "each account's postings add up, debits and credits to the same sum",
 		run: checkTrialBalance, global: true},
+}
+
+// countRows returns the run function of a check whose discrepancies all come from rowRules.
+func countRows(count func(context.Context, *reconciler) (int64, error)) func(context.Context, *reconciler) error {
+	return func(ctx context.Context, r *reconciler) error {
+		n, err := count(ctx, r)
+		r.addRows(n)
+		return err
+	}
 }
 
 // formatAmount formats an amount of minor units as a decimal with its currency code.
@@ -110,12 +128,17 @@ func checkTotals(ctx context.Context, r *reconciler) error {
 	return err
 }
 
+// checkPostings complements the derivations: it finds unknown sources, and compares the sums of each order's postings
+// with its state.
 func checkPostings(ctx context.Context, r *reconciler) error {
-	totals, err := r.totals()
+	n, err := r.q.PostingCount(ctx, r.event)
 	if err != nil {
 		return err
 	}
-	r.addRows(totals.PaidOrders)
+	r.addRows(n)
+	if err := checkSources(ctx, r); err != nil {
+		return err
+	}
 	rows, err := r.q.BreaksOfPostings(ctx, r.event)
 	for _, o := range rows {
 		r.addBreak("orders "+o.ID.String(),

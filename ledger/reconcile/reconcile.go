@@ -5,6 +5,7 @@ package reconcile
 
 import (
 	"context"
+	"database/sql"
 	"fmt"
 	"slices"
 	"time"
@@ -85,6 +86,7 @@ func checksOf(event int32) []check {
 // reconciler is the state of one task: a read-only transaction on the shared snapshot, and its results.
 type reconciler struct {
 	*tally // result of the task's first check
+	tx     *sql.Tx
 	q      *db.Queries
 	at     time.Time // the database's time of the snapshot
 	event  int32     // 0: all
@@ -168,8 +170,8 @@ func Run(ctx context.Context, l *ledger.DB, options Options) (*Report, error) {
 	}
 	if options.Event != 0 {
 		report.Notes = append(report.Notes,
-			"skipped, because they belong to no event: payouts, clearing accounts, trial balance, closed days, rooms; "+
-				"stockd reconcile without --event checks them")
+			"skipped, because they belong to no event: payouts, deposits, imports, clearing accounts, trial balance, closed "+
+				"days, rooms; stockd reconcile without --event checks them")
 	}
 	report.Took = time.Since(start)
 	return report, nil

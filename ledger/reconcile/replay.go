@@ -62,6 +62,9 @@ func (y *replay) apply(found *tally, m *journalRow) {
 		found.addBreak(movementRow(m), "event %d seat %d version %d is moved for hold %s, but belonged to hold %s", m.Event,
 			m.Seat, m.Ver, m.Hold, was.hold)
 	}
+	if m.Kind != moveSell && m.price != 0 {
+		found.addBreak(movementRow(m), "it has the price %d, but is no sale", m.price)
+	}
 	y.seats[m.key()] = seatState{state: m.To, ver: m.Ver, attempt: m.Attempt, hold: m.Hold, order: m.Order}
 	switch m.Kind {
 	case moveSell:

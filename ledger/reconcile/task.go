@@ -63,7 +63,15 @@ func newTasks(event int32) (all []*task) {
 		all = append(all, &task{checks: journalChecks, plans: byIndex, run: walkJournal(i)})
 	}
 	all = append(all, &task{checks: providerChecks, plans: anyPlan, run: checkProviders})
+	for _, d := range derivations {
+		if event == 0 || !d.global {
+			all = append(all, &task{checks: []string{d.check}, plans: anyPlan, run: d.run})
+		}
+	}
 	for _, c := range checksOf(event) {
+		if file := rowRules[c.name]; file != "" {
+			all = append(all, &task{checks: []string{c.name}, plans: anyPlan, run: checkRows(file)})
+		}
 		if c.run != nil {
 			all = append(all, &task{checks: []string{c.name}, plans: anyPlan, run: c.run})
 		}
@@ -140,7 +148,7 @@ func (s *task) execute(ctx context.Context, tx *sql.Tx, r reconciler) {
 	for _, name := range s.checks {
 		s.found = append(s.found, Check{Name: name})
 	}
-	r.q, r.found = db.New(tx), s.found
+	r.tx, r.q, r.found = tx, db.New(tx), s.found
 	r.tally = r.tallyFor(s.checks[0])
 	if _, s.err = tx.ExecContext(ctx, s.plans); s.err == nil {
 		s.err = s.run(ctx, &r)
