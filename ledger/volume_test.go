@@ -22,6 +22,7 @@ import (
 	"ticketrush/ledger"
 	"ticketrush/ledger/db"
 	"ticketrush/ledger/pgdev"
+	"ticketrush/ledger/reconcile"
 	"ticketrush/stockd/stock"
 )
 
@@ -211,6 +212,12 @@ func TestReleasedJournalsBecomeVolumes(t *testing.T) {
 				t.Errorf("the journal was\n%s\nand is\n%s", had, has)
 			}
 			b := reopened(t, d.DSN)
+			for _, c := range b.reconcile(reconcile.Options{}).Checks {
+				// Whether a settlement is overdue depends on today's date.
+				if len(c.Breaks) > 0 && c.Name != "settlement" || c.Name == "postings" && c.Rows == 0 {
+					t.Errorf("%s checks %d rows and finds %+v", c.Name, c.Rows, c.Breaks)
+				}
+			}
 			b.epoch, b.seq, b.now = map[stock.PartitionID]int64{}, map[stock.PartitionID]int64{}, time.Now()
 			b.claim("n1")
 			b.exec(`SELECT ledger.turn_volume(0)`)
