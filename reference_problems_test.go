@@ -59,6 +59,7 @@ var apiProblemMeanings = map[string]string{
 	"illegal-transition":     "The current state does not allow the operation. See `from`, `event` and `allowed`.",
 	"key-in-flight":          "A request with the same idempotency key is still in flight.",
 	"limit-reached":          "The hold would exceed a purchase limit. See `dimension`, `limit` and `used`.",
+	"invoice-issued":         "The order's invoice is issued, so its billing details cannot change.",
 	"mail-refused":           "No mail can be sent. `reason` has the cause.",
 	"till-entry-rejected":    "The amount exceeds the takings or the debt, or the entry cannot be reversed.",
 	"outcome-conflict":       "The outcome was reported before, or contradicts the payment's state. See `reason`.",

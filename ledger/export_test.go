@@ -74,7 +74,7 @@ func TestExport(t *testing.T) {
 			continue // see TestAccountingExports
 		}
 		table := map[string]string{"transfers": "transfers", "movements": "seat_movements", "orders": "orders",
-			"settlement": "settlement_lines", "invoices": "invoices"}[kind]
+			"settlement": "settlement_lines", "invoices": "invoices", "invoice-taxes": "invoices"}[kind]
 		want := c.queryInt("SELECT count(*) FROM ledger." + table)
 		if got := c.exportRows(finance.ExportOptions{Kind: kind, Format: "csv"}); len(got)-1 != want || want == 0 {
 			t.Errorf("%s: %d rows, want %d", kind, len(got)-1, want)

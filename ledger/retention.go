@@ -20,6 +20,7 @@ type Retention struct {
 	Names    time.Duration // holders, guests and refund reasons from the event's start; buyers from its end
 	Messages time.Duration // sandbox webhooks, mails and return URLs, from when they were sent or stored
 	Webhooks time.Duration // raw webhook bodies, from their arrival
+	Billing  time.Duration // billing details, from the event's end; at least Names
 }
 
 // Ended counts the deleted or erased rows by kind of data.
@@ -39,7 +40,7 @@ func (e Ended) More(limit int32) bool {
 // Retain deletes or erases up to limit rows of each kind whose retention period has passed. Idempotency keys have their
 // own expiry time. Several nodes may call it concurrently.
 func (l *DB) Retain(ctx context.Context, keep Retention, limit int32, now time.Time) (Ended, error) {
-	ended := Ended{}
+	ended, unpaidBefore := Ended{}, now.Add(-min(keep.Names, unpaidContactTTL))
 	var failed error
 	for _, kind := range []struct {
 		name string
@@ -63,9 +64,9 @@ func (l *DB) Retain(ctx context.Context, keep Retention, limit int32, now time.T
 		{"refund_reasons", func() (int64, error) { return l.RefundReasonsExpire(ctx, now.Add(-keep.Names), limit) }},
 		{"return_urls", func() (int64, error) { return l.expireReturnURLs(ctx, now.Add(-keep.Messages), limit) }},
 		{"contacts", func() (int64, error) { return l.ContactsExpire(ctx, now.Add(-keep.Names), limit) }},
-		{"unpaid_contacts", func() (int64, error) {
-			return l.expireUnpaidContacts(ctx, now.Add(-min(keep.Names, unpaidContactTTL)), limit)
-		}},
+		{"billing", func() (int64, error) { return l.BillingExpire(ctx, now.Add(-max(keep.Billing, keep.Names)), limit) }},
+		{"unpaid_billing", func() (int64, error) { return l.BillingReview(ctx, unpaidBefore, limit) }},
+		{"unpaid_contacts", func() (int64, error) { return l.expireUnpaidContacts(ctx, unpaidBefore, limit) }},
 	} {
 		n, err := kind.end()
 		ended[kind.name] = n
@@ -134,9 +135,8 @@ func (l *DB) Erase(ctx context.Context, order uuid.UUID, actor string, force boo
 				rows[0].StartsAt.UTC().Format(time.RFC3339))
 		}
 		return l.eraseKinds(ctx, tx, erased, actor, "order "+order.String(), []erasure{
-			{"ticket_holders", func() (int64, error) {
-				return tx.HoldersErase(ctx, order, now)
-			}},
+			{"ticket_holders", func() (int64, error) { return tx.HoldersErase(ctx, order, now) }},
+			{"billing", func() (int64, error) { return tx.BillingErase(ctx, order) }},
 			{"guests", func() (int64, error) { return tx.GuestErase(ctx, order) }},
 			{"contacts", func() (int64, error) { return tx.ContactErase(ctx, order) }},
 			{"payment_event_bodies", func() (int64, error) { return tx.BodiesErase(ctx, order) }},

@@ -244,6 +244,7 @@ allocations            RIu-     R---     R---     R---     R---
 api_keys               RIu-     ----     ----     ----     ----
 area_allocations       RIu-     R---     R---     R---     R---
 audit_log              RI--     RI--     R---     R---     R---
+billing                ----     RIu-     ----     ----     ----
 business_day_ends      R---     R---     R---     R---     R---
 business_days          ----     R-u-     R---     R---     R---
 catalog_version        R-U-     R---     R---     R---     R---

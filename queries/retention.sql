@@ -157,6 +157,31 @@ UPDATE ledger.contacts c SET opened_at = NULL, (sealed, addressed, words) = (
      ORDER BY y.opened_at LIMIT sqlc.arg(count) FOR UPDATE SKIP LOCKED))
 RETURNING (c.sealed IS NULL)::boolean AS ended;
 
+-- name: BillingErase :execrows
+UPDATE ledger.billing SET sealed = NULL WHERE order_id = sqlc.arg(order_id) AND sealed IS NOT NULL;
+
+-- Erases billing details once both their event's end and their last change are before the given time.
+-- name: BillingExpire :execrows
+UPDATE ledger.billing SET sealed = NULL WHERE order_id = ANY (ARRAY(
+    SELECT d.order_id FROM ledger.events e,
+           LATERAL (SELECT x.order_id FROM ledger.billing x
+                     WHERE x.event = e.id AND x.sealed IS NOT NULL AND x.given_at < sqlc.arg(before)::timestamptz
+                     LIMIT sqlc.arg(count) FOR UPDATE SKIP LOCKED) d
+     WHERE e.goods OR greatest(e.starts_at, e.ends_at) < sqlc.arg(before)::timestamptz LIMIT sqlc.arg(count)));
+
+-- Reviews billing details that were given before a time, once, and erases them if the order is unpaid. It returns the
+-- number erased.
+-- name: BillingReview :one
+WITH seen AS (
+    UPDATE ledger.billing b SET reviewed = true, sealed = (
+        SELECT b.sealed FROM ledger.orders o WHERE o.id = b.order_id AND o.state NOT IN (
+            ledger.order_state('pending_payment'), ledger.order_state('expired'), ledger.order_state('cancelled')))
+     WHERE b.order_id = ANY (ARRAY(
+        SELECT x.order_id FROM ledger.billing x WHERE NOT x.reviewed AND x.given_at <= sqlc.arg(before)::timestamptz
+         ORDER BY x.given_at LIMIT sqlc.arg(count) FOR UPDATE SKIP LOCKED))
+    RETURNING b.sealed IS NULL AS erased)
+SELECT count(*) FROM seen WHERE erased;
+
 -- name: MailsErase :execrows
 -- @sqlc-vet-disable no-delete
 DELETE FROM ledger.mails WHERE order_id = sqlc.arg(order_id);

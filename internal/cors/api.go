@@ -34,6 +34,8 @@ var Operations = []string{
 	"POST /v1/orders/{id}/payments",
 	"POST /v1/orders/{id}/links",
 	"POST /v1/orders/{id}/mails",
+	"GET /v1/orders/{id}/billing",
+	"PUT /v1/orders/{id}/billing",
 	"GET /v1/orders/{id}/receipt",
 	"GET /v1/orders/{id}/receipt.html",
 	"GET /v1/orders/{id}/receipt.pdf",

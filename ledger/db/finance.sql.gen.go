@@ -1222,8 +1222,14 @@ SELECT upper(i.series) || '-' || lpad(i.number::text, greatest(6, length(i.numbe
   CROSS JOIN LATERAL (SELECT CASE WHEN i.refund IS NULL THEN 1 ELSE -1 END AS sign) x
   CROSS JOIN LATERAL (SELECT CASE WHEN count(y.rate) = count(*) AND min(y.rate) = max(y.rate)
       THEN min(y.rate) END AS rate
-                        FROM (SELECT ledger.tax_rate(l.face + l.fee, l.tax) AS rate FROM ledger.order_lines l
-                            WHERE l.order_id = i.order_id AND (i.refund IS NULL OR l.refund = i.refund)) y) r
+                        FROM (SELECT CASE WHEN t.rate IS NOT NULL THEN t.rate * 0.001
+                                     WHEN e.id IN (SELECT b.event FROM ledger.code_batches b) THEN (
+                                         SELECT ledger.implied_tax_rate(l, e.id) FROM ledger.order_lines l
+                                          WHERE l.order_id = t.order_id AND l.seat = t.seat)
+                                     ELSE ledger.tax_rate(t.net, t.tax) END AS rate
+                                FROM ledger.v_line_taxes t
+                               WHERE t.order_id = i.order_id AND (i.refund IS NULL OR t.refund = i.refund)
+                              OFFSET 0) y) r
  WHERE i.at >= (SELECT ledger.business_day_end($1::date - 1))
      AND i.at < (SELECT ledger.business_day_end($2::date))
    AND ($3::int = 0 OR o.event = $3::int) AND $4::text IN ('', e.organiser)
@@ -1248,7 +1254,7 @@ type ExportInvoicesRow struct {
 }
 
 // Credit notes are negative. The tax rate is null if the document's lines have different rates, or if the amounts do
-// not determine it.
+// not determine it. Only an event with sale codes can have discounted lines that lack their list price.
 func (q *Queries) ExportInvoices(ctx context.Context, firstDay time.Time, lastDay time.Time, event int32, organiser string) ([]ExportInvoicesRow, error) {
 	rows, err := q.db.QueryContext(ctx, ExportInvoices,
 		firstDay,

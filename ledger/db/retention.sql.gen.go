@@ -12,6 +12,57 @@ import (
 	"github.com/google/uuid"
 )
 
+const BillingErase = `-- name: BillingErase :execrows
+UPDATE ledger.billing SET sealed = NULL WHERE order_id = $1 AND sealed IS NOT NULL
+`
+
+func (q *Queries) BillingErase(ctx context.Context, orderID uuid.UUID) (int64, error) {
+	result, err := q.db.ExecContext(ctx, BillingErase, orderID)
+	if err != nil {
+		return 0, err
+	}
+	return result.RowsAffected()
+}
+
+const BillingExpire = `-- name: BillingExpire :execrows
+UPDATE ledger.billing SET sealed = NULL WHERE order_id = ANY (ARRAY(
+    SELECT d.order_id FROM ledger.events e,
+           LATERAL (SELECT x.order_id FROM ledger.billing x
+                     WHERE x.event = e.id AND x.sealed IS NOT NULL AND x.given_at < $1::timestamptz
+                     LIMIT $2 FOR UPDATE SKIP LOCKED) d
+     WHERE e.goods OR greatest(e.starts_at, e.ends_at) < $1::timestamptz LIMIT $2))
+`
+
+// Erases billing details once both their event's end and their last change are before the given time.
+func (q *Queries) BillingExpire(ctx context.Context, before time.Time, count int32) (int64, error) {
+	result, err := q.db.ExecContext(ctx, BillingExpire, before, count)
+	if err != nil {
+		return 0, err
+	}
+	return result.RowsAffected()
+}
+
+const BillingReview = `-- name: BillingReview :one
+WITH seen AS (
+    UPDATE ledger.billing b SET reviewed = true, sealed = (
+        SELECT b.sealed FROM ledger.orders o WHERE o.id = b.order_id AND o.state NOT IN (
+            ledger.order_state('pending_payment'), ledger.order_state('expired'), ledger.order_state('cancelled')))
+     WHERE b.order_id = ANY (ARRAY(
+        SELECT x.order_id FROM ledger.billing x WHERE NOT x.reviewed AND x.given_at <= $1::timestamptz
+         ORDER BY x.given_at LIMIT $2 FOR UPDATE SKIP LOCKED))
+    RETURNING b.sealed IS NULL AS erased)
+SELECT count(*) FROM seen WHERE erased
+`
+
+// Reviews billing details that were given before a time, once, and erases them if the order is unpaid. It returns the
+// number erased.
+func (q *Queries) BillingReview(ctx context.Context, before time.Time, count int32) (int64, error) {
+	row := q.db.QueryRowContext(ctx, BillingReview, before, count)
+	var count_2 int64
+	err := row.Scan(&count_2)
+	return count_2, err
+}
+
 const BodiesEnd = `-- name: BodiesEnd :execrows
 
 DELETE FROM ledger.payment_event_bodies b USING (

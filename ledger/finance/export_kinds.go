@@ -70,6 +70,11 @@ var exportKinds = map[string]exportKind{
 		{"tax_minor", asMinor}, {"total_minor", asMinor}, {"tax_percent", asNumber}, {"at", asTime},
 		{"refund", asText}, {"issuer", asText},
 	}},
+	"invoice-taxes": {query: db.ExportInvoiceTaxes, event: true, columns: []column{
+		{"document", asText}, {"series", asText}, {"number", asNumber}, {"kind", asText}, {"order", asText},
+		{"event", asNamed}, {"currency", asText}, {"tax_percent", asNumber}, {"account", asText}, {"net_minor", asMinor},
+		{"tax_minor", asMinor}, {"total_minor", asMinor}, {"at", asTime}, {"refund", asText},
+	}},
 	"settlement": {query: db.ExportSettlement, columns: []column{
 		{"provider", asText}, {"txn", asText}, {"category", asText}, {"ref", asText}, {"payout", asText},
 		{"currency", asText}, {"gross_minor", asMinor}, {"fee_minor", asMinor},

@@ -110,3 +110,48 @@ CREATE OR REPLACE FUNCTION ledger.tax_rate(p_net bigint, p_tax bigint) RETURNS n
                    ceil((p_tax - 0.5) * 1000 / nullif(p_net, 0)) AS tenth,
                        ceil((p_tax + 0.5) * 1000 / nullif(p_net, 0)) AS tenth_after) r
 $$;
+
+-- Returns the tax rate in percent of a line that has only a tax amount. A discount rounds the tax, so the rate is that
+-- of the list price. Lines of earlier releases have no list price. For them it is any current or former price of the
+-- seat and ticket type that a discount turns into the line; the result is null if those prices differ in their rate.
+-- A complimentary ticket is not a discounted one, and has the rate 0.
+CREATE OR REPLACE FUNCTION ledger.implied_tax_rate(l ledger.order_lines, p_event int) RETURNS numeric
+LANGUAGE plpgsql STABLE AS $$
+DECLARE
+    v_rates numeric[];
+    v_undiscounted boolean;
+BEGIN
+    IF l.face = 0 AND EXISTS (SELECT 1 FROM ledger.payments p JOIN ledger.desk_payments d ON d.payment = p.id
+        WHERE p.order_id = l.order_id AND d.waived > 0) THEN
+        RETURN 0;
+    ELSIF l.list_face IS NOT NULL THEN
+        RETURN ledger.tax_rate(l.list_face + l.list_fee, l.list_tax);
+    END IF;
+    SELECT array_agg(DISTINCT ledger.tax_rate(p.face + p.fee, p.tax)), bool_or(p.face = l.face)
+      INTO v_rates, v_undiscounted
+      FROM (SELECT t.category, t.type, t.face, t.fee, t.tax FROM ledger.price_tiers t WHERE t.event = p_event
+            UNION ALL
+            SELECT t.category, t.type, t.face, t.fee, t.tax FROM ledger.former_terms f,
+                   jsonb_populate_recordset(NULL::ledger.price_tiers, f.prices) t WHERE f.event = p_event) p
+     WHERE p.type = l.type
+       AND p.category = (SELECT s.category FROM ledger.v_seat_by_id s WHERE s.event = p_event AND s.seat = l.seat)
+       AND (l.face + l.fee + l.tax = 0 OR p.face >= l.face AND p.fee = l.fee
+            AND l.tax = div(p.tax::numeric * (l.face + l.fee), nullif(p.face + p.fee, 0)));
+    IF v_rates IS NULL OR v_undiscounted THEN RETURN ledger.tax_rate(l.face + l.fee, l.tax); END IF;
+    RETURN CASE WHEN cardinality(v_rates) = 1 THEN v_rates[1] END;
+END $$;
+
+-- Stores the encrypted billing details of an order, and returns false if it already has an invoice. Existing details,
+-- even erased ones, are replaced only if p_replace. invoices_make locks the order too, so the recipient of an issued
+-- invoice never changes.
+CREATE OR REPLACE FUNCTION ledger.billing_set(p_order uuid, p_sealed bytea, p_replace boolean, p_now timestamptz)
+    RETURNS boolean LANGUAGE plpgsql AS $$
+DECLARE
+    v_event int;
+BEGIN
+    SELECT o.event INTO STRICT v_event FROM ledger.orders o WHERE o.id = p_order FOR NO KEY UPDATE;
+    IF EXISTS (SELECT 1 FROM ledger.invoices i WHERE i.order_id = p_order) THEN RETURN false; END IF;
+    INSERT INTO ledger.billing(order_id, event, sealed, given_at) VALUES (p_order, v_event, p_sealed, p_now)
+        ON CONFLICT (order_id) DO UPDATE SET sealed = p_sealed, given_at = p_now, reviewed = false WHERE p_replace;
+    RETURN true;
+END $$;

@@ -77,6 +77,8 @@ GET    /v1/events/{ev}/orders                      401    401   401    yes yes  
 POST   /v1/order-searches                          401    401   401    yes yes       yes        yes     403  403  403     yes  yes   401   401
 PATCH  /v1/orders/{id}/buyer                       401    401   401    yes yes       yes        yes     403  403  403     yes  404   401   401
 GET    /v1/orders/{id}                             403    403   yes    yes yes       yes        yes     403  403  403     yes  404   401   401
+GET    /v1/orders/{id}/billing                     403    403   yes    yes yes       yes        yes     403  403  403     yes  404   401   401
+PUT    /v1/orders/{id}/billing                     403    403   yes    yes yes       yes        yes     403  403  403     yes  404   401   401
 POST   /v1/orders/{id}/cancel                      403    403   yes    yes yes       yes        403     403  403  403     yes  404   401   401
 POST   /v1/orders/{id}/offer                       403    403   yes    yes yes       yes        403     403  403  403     yes  404   401   401
 POST   /v1/orders/{id}/refunds                     403    403   yes    yes yes       yes        yes     403  403  403     yes  404   401   401

@@ -1189,6 +1189,41 @@ paths:
         '422': {$ref: '#/components/responses/Unprocessable'}
         default: {$ref: '#/components/responses/Refused'}
 
+  /v1/orders/{id}/billing:
+    parameters: [{$ref: '#/components/parameters/OrderPath'}]
+    get:
+      operationId: getBilling
+      tags: [orders]
+      summary: Get the billing details of an order.
+      description: Unlike a request for the receipt, this does not issue the invoice.
+      security: [{orderToken: []}, {apiKey: [support]}]
+      responses:
+        '200':
+          description: The billing details, or an empty object if none were given.
+          content: {application/json: {schema: {$ref: '#/components/schemas/Recipient'}}}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        default: {$ref: '#/components/responses/Refused'}
+    put:
+      operationId: setBilling
+      tags: [orders]
+      summary: Set or correct the billing details of an order.
+      description: Replaces all fields, and needs no Idempotency-Key. Once the invoice is issued, a change is rejected with 409 `invoice-issued`.
+      security: [{orderToken: []}, {apiKey: [support]}]
+      requestBody:
+        required: true
+        content: {application/json: {schema: {$ref: '#/components/schemas/Billing'}}}
+      responses:
+        '200':
+          description: The stored details.
+          content: {application/json: {schema: {$ref: '#/components/schemas/Recipient'}}}
+        '400': {$ref: '#/components/responses/Malformed'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '409': {$ref: '#/components/responses/Conflict'}
+        '422': {$ref: '#/components/responses/Unprocessable'}
+        default: {$ref: '#/components/responses/Refused'}
+
   /v1/orders/{id}/cancel:
     parameters: [{$ref: '#/components/parameters/OrderPath'}]
     post:
@@ -2319,7 +2354,7 @@ paths:
       summary: Stream an export in the format of `stockd export`.
       security: [{apiKey: [finance]}]
       parameters:
-        - {name: kind, in: path, required: true, schema: {type: string, enum: [transfers, movements, orders, invoices, settlement, journal, accounts, lines, tax, statement]}}
+        - {name: kind, in: path, required: true, schema: {type: string, enum: [transfers, movements, orders, invoices, invoice-taxes, settlement, journal, accounts, lines, tax, statement]}}
         - {name: format, in: query, schema: {type: string, enum: [csv, jsonl, xlsx], default: csv}}
         - {name: locale, in: query, schema: {type: string, maxLength: 35}, description: "For csv, the locale of the spreadsheet program that will open the file.", example: de-DE}
         - {name: from, in: query, schema: {type: string, format: date}, description: The first business day.}
@@ -2588,7 +2623,7 @@ components:
       content: {application/problem+json: {schema: {$ref: '#/components/schemas/Problem'}}}
     Conflict:
       description: |
-        seat-taken, all-held, sold-out, not-enough, not-together, would-orphan, limit-reached, illegal-transition, not-on-sale, slug-taken, name-taken, ticket-refused, name-missing, mail-refused, reference-taken, outcome-conflict, till-entry-rejected, upgrade-pending; key-in-flight (with Retry-After).
+        seat-taken, all-held, sold-out, not-enough, not-together, would-orphan, limit-reached, illegal-transition, not-on-sale, slug-taken, name-taken, ticket-refused, name-missing, mail-refused, invoice-issued, reference-taken, outcome-conflict, till-entry-rejected, upgrade-pending; key-in-flight (with Retry-After).
       headers: {Retry-After: {$ref: '#/components/headers/RetryAfter'}, X-Stockd-Retry-After-Ms: {$ref: '#/components/headers/RetryAfterMs'}}
       content:
         application/problem+json:
@@ -3622,6 +3657,7 @@ components:
             name: {type: string, maxLength: 200}
             email: {type: string, maxLength: 254}
             language: {type: string, description: 'Of mails to the buyer, such as `de`. If it is missing or not spoken here, Accept-Language counts, and then English.'}
+            billing: {$ref: '#/components/schemas/Billing'}
         reference: {$ref: '#/components/schemas/Reference'}
         metadata: {$ref: '#/components/schemas/Metadata'}
       example: {buyer: {name: Ada Lovelace, email: ada@example.org}}
@@ -4014,6 +4050,30 @@ components:
         pdf: {type: string}
         page: {type: string, description: The ticket to print.}
 
+    Billing:
+      type: object
+      description: The recipient of an order's invoice and credit notes. Formats are not checked. Control characters, blank lines and repeated spaces are removed.
+      additionalProperties: false
+      required: [name]
+      properties:
+        name: {type: string, minLength: 1, maxLength: 200}
+        address: {type: string, maxLength: 400, description: At most 8 lines.}
+        country: {type: string, maxLength: 60, description: 'A name or a code, printed as given.'}
+        vat_id: {type: string, maxLength: 40}
+      example: {name: Example GmbH, address: "Musterweg 1\n10115 Berlin", country: DE, vat_id: DE123456789}
+
+    BillingUnavailable:
+      type: string
+      description: Why billing details that were given are missing. They were erased or have expired, or their key is no longer in the secrets file.
+      enum: [erased, unreadable]
+
+    Recipient:
+      type: object
+      additionalProperties: false
+      properties:
+        billing: {$ref: '#/components/schemas/Billing'}
+        billing_unavailable: {$ref: '#/components/schemas/BillingUnavailable'}
+
     Receipt:
       type: object
       additionalProperties: false
@@ -4041,6 +4101,15 @@ components:
               fee: {type: integer}
               tax: {type: integer}
               state: {type: string, description: 'live, refunded, charged_back.'}
+              tax_rate: {$ref: '#/components/schemas/TaxRate'}
+              fee_tax_rate: {$ref: '#/components/schemas/TaxRate'}
+              fee_tax: {type: integer, description: 'With tax rates: the part of tax that is on the fee.'}
+              list_price:
+                type: object
+                description: The price before a discount or a box office waiver.
+                additionalProperties: false
+                required: [face, fee, tax]
+                properties: {face: {type: integer}, fee: {type: integer}, tax: {type: integer}}
         net: {type: integer, description: Faces and fees.}
         tax: {type: integer}
         total: {type: integer}
@@ -4063,6 +4132,20 @@ components:
               refund: {type: string}
               charged_back: {type: boolean, description: 'The credit note is for a lost dispute, and has no `refund`.'}
               seats: {type: array, items: {type: string}}
+              billing: {$ref: '#/components/schemas/Billing'}
+              billing_unavailable: {$ref: '#/components/schemas/BillingUnavailable'}
+              discount: {type: integer, description: 'The net discount on the list prices, which is already deducted from `net`.'}
+              taxes:
+                type: array
+                description: The amounts by tax rate, if any line has a rate. They add up to `net` and `tax`.
+                items:
+                  type: object
+                  additionalProperties: false
+                  required: [net, tax]
+                  properties:
+                    tax_rate: {type: number, description: A percentage. Missing for the lines that have only a tax amount.}
+                    net: {type: integer}
+                    tax: {type: integer}
         page: {type: string}
         pdf: {type: string}
 
@@ -4201,6 +4284,7 @@ components:
         - /problems/ticket-refused
         - /problems/name-missing
         - /problems/mail-refused
+        - /problems/invoice-issued
         - /problems/reference-taken
         - /problems/outcome-conflict
         - /problems/till-entry-rejected

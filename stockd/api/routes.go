@@ -70,6 +70,8 @@ func (s *server) orderRoutes() []route {
 		{http.MethodGet, "/v1/events/{ev}/orders", s.orders.ListEventOrders, withKey, operate},
 		{http.MethodPatch, "/v1/orders/{id}/buyer", s.orders.CorrectAddress, withKey, buy},
 		{http.MethodGet, "/v1/orders/{id}", s.orders.GetOrder, withOrder, await},
+		{http.MethodGet, "/v1/orders/{id}/billing", s.orders.GetBilling, withOrder, look},
+		{http.MethodPut, "/v1/orders/{id}/billing", s.orders.SetBilling, withOrder, buy},
 		{http.MethodPost, "/v1/orders/{id}/cancel", s.orders.CancelOrder, withOrder, buy},
 		{http.MethodPost, "/v1/orders/{id}/offer", s.orders.AnswerSeatOffer, withOrder, buy},
 		{http.MethodPost, "/v1/orders/{id}/refunds", s.orders.RefundOrder, withOrder, buy},

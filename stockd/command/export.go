@@ -14,7 +14,7 @@ import (
 
 type exportCommand struct {
 	ledgerFlags
-	Kind   string `arg:"" enum:"transfers,movements,orders,invoices,settlement,journal,accounts,lines,tax,statement" help:"The data to export: transfers (postings), movements (of seats), orders, invoices, settlement (provider lines), journal (daily sums of postings), accounts (template of an account mapping), lines (of paid orders), tax (by period and rate) or statement (per organiser and event)."`
+	Kind   string `arg:"" enum:"transfers,movements,orders,invoices,invoice-taxes,settlement,journal,accounts,lines,tax,statement" help:"The data to export: transfers (postings), movements (of seats), orders, invoices, invoice-taxes (by rate), settlement (provider lines), journal (daily sums of postings), accounts (template of an account mapping), lines (of paid orders), tax (by period and rate) or statement (per organiser and event)."`
 	Format string `enum:"csv,jsonl,xlsx" default:"csv" help:"Output format: csv, jsonl or xlsx (${default})."`
 	Locale string `placeholder:"de-DE" help:"Format the CSV for a spreadsheet program with this locale."`
 	Out    string `required:"" type:"path" placeholder:"DIR" help:"Output directory. It is created if necessary."`

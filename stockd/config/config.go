@@ -139,6 +139,10 @@ type Config struct {
 	// KeepMessages is the retention period of the sandbox provider's sent webhooks and of the outbox's mail records. Mail
 	// records are kept for at least a week. Default: 30d.
 	KeepMessages KeepFor `toml:"keep_messages"`
+	// KeepBilling is the retention period of the billing details of paid orders, counted from the event's end. Set it to
+	// the period for which you must be able to reproduce invoices. It is never shorter than keep_names. Default: the value
+	// of keep_names.
+	KeepBilling KeepFor `toml:"keep_billing"`
 
 	// KeepAccess is how long after an event buyers' links, tokens and cookies still open its orders and tickets. After
 	// that, an API key can create a new link with `POST /v1/orders/{id}/links`. Use the same value on all nodes. Default:
@@ -360,6 +364,6 @@ func (c Config) Logger(w io.Writer) *slog.Logger {
 func (c Config) Retention() ledger.Retention {
 	return ledger.Retention{
 		ClientIP: time.Duration(c.KeepClientIP), Names: time.Duration(c.KeepNames), Messages: time.Duration(c.KeepMessages),
-		Webhooks: time.Duration(c.KeepWebhooks),
+		Webhooks: time.Duration(c.KeepWebhooks), Billing: time.Duration(c.KeepBilling),
 	}
 }

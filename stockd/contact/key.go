@@ -68,24 +68,36 @@ func (k Key) derive(use string) []byte {
 	return must(hkdf.Key(sha256.New, k, nil, "ticketrush/contact/v1/"+use, sha256.Size))
 }
 
-// cipher returns AES-256-GCM with a per-order key, so that a contact cannot be decrypted for another order.
-func (k Key) cipher(order uuid.UUID) cipher.AEAD {
-	return must(cipher.NewGCMWithRandomNonce(must(aes.NewCipher(k.derive("seal/" + order.String())))))
+// The kinds of encrypted data, as they appear in the derivation of keys.
+const (
+	useContact = "seal/"
+	useBilling = "billing/"
+)
+
+// cipher returns AES-256-GCM with a key for one order and kind of data, so that the data cannot be moved to another.
+func (k Key) cipher(use string, order uuid.UUID) cipher.AEAD {
+	return must(cipher.NewGCMWithRandomNonce(must(aes.NewCipher(k.derive(use + order.String())))))
 }
 
 // padTo is the block size to which contacts are padded, to hide the length of the address and name.
 const padTo = 64
 
-func (k Key) seal(order uuid.UUID, c Contact) []byte {
-	plain := must(json.Marshal(c))
-	plain = append(plain, bytes.Repeat([]byte{' '}, padTo-len(plain)%padTo)...)
-	return k.cipher(order).Seal(nil, nil, plain, nil)
+func (k Key) seal(order uuid.UUID, c Contact) []byte { return sealJSON(k.cipher(useContact, order), c) }
+
+func (k Key) open(order uuid.UUID, sealed []byte) (Contact, bool) {
+	return openJSON[Contact](k.cipher(useContact, order), sealed)
 }
 
-func (k Key) open(order uuid.UUID, sealed []byte) (c Contact, ok bool) {
-	plain, err := k.cipher(order).Open(nil, nil, sealed, nil)
-	ok = err == nil && json.Unmarshal(plain, &c) == nil
-	return c, ok
+func sealJSON(aead cipher.AEAD, value any) []byte {
+	plain := must(json.Marshal(value))
+	plain = append(plain, bytes.Repeat([]byte{' '}, padTo-len(plain)%padTo)...)
+	return aead.Seal(nil, nil, plain, nil)
+}
+
+func openJSON[T any](aead cipher.AEAD, sealed []byte) (value T, ok bool) {
+	plain, err := aead.Open(nil, nil, sealed, nil)
+	ok = err == nil && json.Unmarshal(plain, &value) == nil
+	return value, ok
 }
 
 func (k Key) hashWords(words []string) []int64 {

@@ -34,6 +34,14 @@ func (l Language) Number(n int64) string {
 	return strings.TrimPrefix(f.Format(amount), "\u200f")
 }
 
+// Percent formats a rate in thousandths of a percent, without the percent sign: 8875 is "8.875", and 19000 is "19".
+func (l Language) Percent(thousandths int32) string {
+	amount, _ := currency.NewAmountFromInt64(int64(thousandths), "KWD") // a currency with three decimals
+	f := l.formatter(3)
+	f.MinDigits, f.CurrencyDisplay = 0, currency.DisplayNone
+	return strings.TrimPrefix(f.Format(amount), "\u200f")
+}
+
 func (l Language) formatter(digits int) *currency.Formatter {
 	f := currency.NewFormatter(currency.NewLocale(l.tag()))
 	f.MinDigits, f.MaxDigits = uint8(digits), uint8(digits)

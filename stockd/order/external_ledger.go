@@ -42,14 +42,14 @@ type openRow struct {
 	Lines     []stock.OrderLine `json:"lines"`
 }
 
-// ExternalOpen also stores the buyer's contact, so that it exists before the order can be issued.
+// ExternalOpen also stores the buyer's contact and billing details, so that they exist before the order can be issued.
 func (l externalLedger) ExternalOpen(ctx context.Context, o *steps.Order, req *ExternalRequest) (steps.Opened, error) {
 	opened, err := l.opens.Do(ctx, openRow{Hold: o.Hold, Order: o.ID, Payment: req.ID, Provider: req.Provider,
 		Ref: req.Ref, Key: req.Key, Paid: req.Paid, APIKey: l.opening.APIKey, Buyer: o.Buyer, Total: o.Total,
 		Currency: o.Currency, IP: l.opening.ClientIP, Reference: o.Reference, Metadata: o.Metadata,
 		Until: o.PayingUntil, Lines: append([]stock.OrderLine{}, l.opening.Lines...)})
 	if err == nil && opened.Code <= steps.OpenHasOrder && opened.Order == o.ID {
-		err = l.contacts.Put(ctx, o.ID, l.opening.contact())
+		err = l.storeBuyer(ctx, o.ID, &l.opening.OpenRequest)
 	}
 	return opened, err
 }

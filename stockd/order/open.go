@@ -26,6 +26,7 @@ type OpenRequest struct {
 	Email, Name string // the buyer's; stored only as a pseudonym and an encrypted contact
 	Language    string
 	ClientIP    string
+	Billing     *contact.Billing // the invoice's recipient, or nil
 	// Brief lets Open return a new order without reading it from the ledger. Its lines then have no label or category, and
 	// its creation time is not set.
 	Brief bool
@@ -65,7 +66,7 @@ func (r *OpenRequest) command(buyer string) stock.Command {
 func (s *Service) Open(ctx context.Context, r OpenRequest) (ledger.Order, stock.Answer, error) {
 	o, answer, err := s.open(ctx, r)
 	if err == nil && o.ID != uuid.Nil {
-		err = s.contacts.Put(ctx, o.ID, r.contact())
+		err = s.storeBuyer(ctx, o.ID, &r)
 	}
 	return o, answer, err
 }

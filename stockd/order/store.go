@@ -26,6 +26,9 @@ type store interface {
 type orderStore interface {
 	DeskSell(ctx context.Context, sale *ledger.DeskSale, now time.Time) error
 	EventAsOrdered(ctx context.Context, orderID uuid.UUID) (db.EventAsOrderedRow, error)
+	BillingGet(ctx context.Context, orderID uuid.UUID) ([]byte, error)
+	BillingSet(ctx context.Context, orderID uuid.UUID, sealed []byte, replace bool, now time.Time) (bool, error)
+	InvoiceLineTaxes(ctx context.Context, orderID uuid.UUID) ([]db.InvoiceLineTaxesRow, error)
 	InvoicesDue(ctx context.Context, wait bool, now time.Time) (made int, err error)
 	InvoicesMake(ctx context.Context, orderID uuid.UUID, now time.Time) (int32, error)
 	InvoicesOfOrder(ctx context.Context, order uuid.UUID) ([]ledger.Invoice, error)

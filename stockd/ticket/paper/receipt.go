@@ -2,7 +2,9 @@ package paper
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
+	"strings"
 	"time"
 
 	"ticketrush/stockd/locale"
@@ -28,6 +30,7 @@ type Receipt struct {
 type ReceiptLine struct {
 	Place, Type, Face, Fee, Tax, Total string
 	Note                               string // for example "refunded"
+	Details                            string // its discount and tax rates, if any
 }
 
 // Document is an invoice or a credit note.
@@ -36,6 +39,41 @@ type Document struct {
 	Issuer              string // may have several lines; omitted if it equals Receipt.Seller
 	For                 string // the tickets of a credit note, one per line
 	Net, Tax, Total, ID string
+	Details             *DocumentDetails // may be nil
+}
+
+// DocumentDetails holds the optional parts of a Document.
+type DocumentDetails struct {
+	Recipient      string // may have several lines
+	List, Discount string // the net sum of the list prices, and the discount on it; empty without a discount
+	Taxes          []Sum  // the tax of each rate
+}
+
+// Sum is a labelled amount.
+type Sum struct {
+	Label, Amount string
+}
+
+// Recipient returns the document's recipient, or "" if it has none.
+func (d Document) Recipient() string { return cmp.Or(d.Details, &DocumentDetails{}).Recipient }
+
+// Sums returns the rows of a document's totals. The last row is the total.
+func (r *Receipt) Sums(d Document) (sums []Sum) {
+	add := func(key, amount string) { sums = append(sums, Sum{Texts.Text(r.Language.OrEnglish(), key), amount}) }
+	details := cmp.Or(d.Details, &DocumentDetails{})
+	if details.Discount != "" {
+		add("list", details.List)
+		add("discount", details.Discount)
+	}
+	add("net", d.Net)
+	sums = append(sums, details.Taxes...)
+	if len(details.Taxes) == 0 {
+		add("tax", d.Tax)
+	} else if len(details.Taxes) > 1 {
+		add("tax.total", d.Tax)
+	}
+	add("total", d.Total)
+	return sums
 }
 
 // Name returns the row's label: the seat or area, and the ticket type.
@@ -68,17 +106,36 @@ func (r *Receipt) PDF(made time.Time) ([]byte, error) {
 	s.Group("Table", func() { s.drawTable(r) })
 	s.addText("P", joinNonEmpty(r.Paid, s.translate("currency", "code", r.Currency)), small, 3)
 	for _, d := range r.Documents {
-		s.ensureSpace(40) // keeps a short document on one page
+		sums := r.Sums(d)
+		s.ensureSpace(25 + 5*float64(len(sums)+recipientLines(d))) // keeps a short document on one page
 		s.addText("H2", d.Title+" "+d.Number, bold, 8)
 		s.addText("P", d.At, body, 0)
 		if d.Issuer != r.Seller {
 			s.addText("P", d.Issuer, small, 0)
 		}
+		if d.Recipient() != "" {
+			s.addText("P", s.translate("recipient"), pdf.Style{Size: 9, Bold: true}, 2)
+			s.addText("P", d.Recipient(), small, 0)
+		}
 		s.addText("P", d.For, cellStyle(false), 1)
 		s.drawRule()
-		s.Group("Table", func() { s.drawTotals([]float64{fullWidth / 2}, d.Net, d.Tax, d.Total, "") })
+		s.Group("Table", func() {
+			for i, sum := range sums {
+				if sum.Amount != "" {
+					s.drawRow("TD", i == len(sums)-1, []float64{fullWidth / 2}, sum.Label, sum.Amount)
+				}
+			}
+		})
 	}
 	return s.Bytes(), nil
+}
+
+// recipientLines returns the number of lines of a document's recipient, including its heading.
+func recipientLines(d Document) int {
+	if d.Recipient() == "" {
+		return 0
+	}
+	return strings.Count(d.Recipient(), "\n") + 2
 }
 
 // LinesHeading returns the translation key for the heading of the first column.
@@ -114,6 +171,11 @@ func (s *sheet) drawTable(r *Receipt) {
 	s.drawRule()
 	for _, l := range r.Lines {
 		s.drawRow("TD", false, widths, joinNonEmpty(l.Name(), l.Note), l.Face, l.Fee, l.Tax, l.Total)
+		if l.Details != "" {
+			s.y--
+			s.drawRow("TD", false, nil, l.Details)
+			s.y++
+		}
 	}
 	s.drawRule()
 	s.drawTotals(widths, r.Net, r.Tax, r.Total, r.Back)

@@ -25,9 +25,10 @@ type plainPage struct {
 	form          seatForm // the submitted seat form; if zero, the defaults are shown
 	Hold          *holdDoc // if set, show the form for the buyer's details
 	Name, Email   string   // the buyer's input, shown again after a validation error
-	Key           string   // idempotency key of the order
-	Pay, Total    string   // URL and formatted amount for the payment link
-	Order         string   // order ID for the ticket links
+	Billing       billingForm
+	Key           string // idempotency key of the order
+	Pay, Total    string // URL and formatted amount for the payment link
+	Order         string // order ID for the ticket links
 	Unpaid        *orderDoc
 	Missing       bool // respond with status 404
 }
@@ -69,11 +70,15 @@ func (s *shop) createOrder(w http.ResponseWriter, r *http.Request, l locale.Lang
 		return plainPage{Heading: "site.failed", Lead: "plain.no_hold", Choose: true}
 	}
 	name, email := r.PostFormValue("name"), r.PostFormValue("email")
-	buyer := map[string]any{"buyer": map[string]string{"name": name, "email": email, "language": string(l)}}
-	problem := s.callAPI(w, r, "/v1/holds/"+hold.ID+"/order", r.PostFormValue("key"), hold.Token, buyer, &order)
+	buyer, billing := map[string]any{"name": name, "email": email, "language": string(l)}, parseBillingForm(r)
+	if billing.Given() {
+		buyer["billing"] = billing.orNamed(name)
+	}
+	problem := s.callAPI(w, r, "/v1/holds/"+hold.ID+"/order", r.PostFormValue("key"), hold.Token,
+		map[string]any{"buyer": buyer}, &order)
 	if problem != nil && len(problem.Errors) > 0 {
 		return plainPage{Heading: "plain.held", Problem: problem.text(l), Hold: hold, Name: name, Email: email,
-			Key: uuid.NewString()}
+			Billing: billing, Key: uuid.NewString()}
 	}
 	if problem != nil {
 		return plainPage{Heading: "site.failed", Problem: problem.text(l), Choose: true}

@@ -1,9 +1,11 @@
 package site
 
 import (
+	"cmp"
 	"net/http"
 	"slices"
 	"strconv"
+	"strings"
 
 	"ticketrush/stockd/locale"
 )
@@ -84,4 +86,26 @@ func (w seatForm) body() map[string]any {
 		best["accessible"] = 1
 	}
 	return map[string]any{"best_available": best}
+}
+
+// billingForm holds the fields for a company's invoice, with their names in the API.
+type billingForm struct {
+	Name    string `json:"name"`
+	Address string `json:"address"`
+	Country string `json:"country"`
+	VATID   string `json:"vat_id"`
+}
+
+func parseBillingForm(r *http.Request) billingForm {
+	field := func(name string) string { return strings.TrimSpace(r.PostFormValue(name)) }
+	return billingForm{field("company"), field("address"), field("country"), field("vat_id")}
+}
+
+// Given reports whether the buyer filled in the form. A country alone does not count, because browsers autofill it.
+func (b billingForm) Given() bool { return b.Name+b.Address+b.VATID != "" }
+
+// orNamed returns the form with the buyer's name in place of a missing company name.
+func (b billingForm) orNamed(buyer string) billingForm {
+	b.Name = cmp.Or(b.Name, buyer)
+	return b
 }

@@ -170,3 +170,24 @@ func TestErrorsWithoutJavaScript(t *testing.T) {
 		t.Errorf("%s", page)
 	}
 }
+
+func TestFormSendsBillingDetails(t *testing.T) {
+	t.Parallel()
+	var sent []string
+	h := Handler(Config{API: stubAPI(t, map[string]string{"/v1/holds/hold_" + someID + "/order": `{
+		"type":"/problems/invalid","errors":[{"pointer":"/buyer/billing/address"}]}`}, &sent)})
+	fields := url.Values{"hold": {"hold_" + someID}, "key": {someID}, "name": {"Ada"}, "country": {"UK"}}
+	if post(t, h, "/buy/order", fields); strings.Contains(sent[0], "billing") {
+		t.Errorf("with only a country: %s", sent[0])
+	}
+	fields.Set("address", "</textarea>")
+	page := post(t, h, "/buy/order", fields)
+	if !strings.Contains(sent[1], `"billing":{"name":"Ada","address":"\u003c/textarea\u003e","country":"UK"`) {
+		t.Errorf("sent %s", sent[1])
+	}
+	for _, want := range []string{"shorten the billing address", `class="billing" open`, "&lt;/textarea&gt;</textarea>"} {
+		if !strings.Contains(page, want) {
+			t.Errorf("%q is missing: %s", want, page)
+		}
+	}
+}

@@ -6,6 +6,7 @@ import (
 	"github.com/google/uuid"
 
 	"ticketrush/ledger"
+	"ticketrush/stockd/contact"
 	"ticketrush/stockd/order"
 	"ticketrush/stockd/stock"
 )
@@ -28,3 +29,12 @@ type Orders interface {
 	Webhook(ctx context.Context, provider string, body []byte, header map[string][]string) error
 	Tickets(ctx context.Context, order uuid.UUID) ([]ledger.Ticket, error)
 }
+
+// invoicing lists the optional methods of Orders, which add recipients and tax rates to invoices.
+type invoicing interface {
+	Billing(ctx context.Context, id uuid.UUID) (*contact.Billing, error)
+	SetBilling(ctx context.Context, id uuid.UUID, details contact.Billing) error
+	LineTaxes(ctx context.Context, id uuid.UUID) ([]order.LineTax, error)
+}
+
+var _ invoicing = (*order.Service)(nil)

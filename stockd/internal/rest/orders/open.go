@@ -15,9 +15,10 @@ import (
 // OrderBody is the body of a request that opens an order.
 type OrderBody struct {
 	Buyer *struct {
-		Name     *rest.Text `json:"name,omitempty"`
-		Email    *string    `json:"email,omitempty"`
-		Language *string    `json:"language,omitempty"`
+		Name     *rest.Text   `json:"name,omitempty"`
+		Email    *string      `json:"email,omitempty"`
+		Language *string      `json:"language,omitempty"`
+		Billing  *BillingBody `json:"billing,omitempty"`
 	} `json:"buyer,omitempty"`
 	Reference *string           `json:"reference,omitempty"`
 	Metadata  map[string]string `json:"metadata,omitempty"`
@@ -34,6 +35,7 @@ func (b *OrderBody) check(f *problem.FieldErrors, at string) order.Annotations {
 				f.Add(at+"/buyer/email", "This is not an e-mail address.")
 			}
 		}
+		b.Buyer.Billing.check(f, at+"/buyer/billing")
 	}
 	return rest.CheckAnnotations(f, at, b.Reference, b.Metadata)
 }
@@ -45,6 +47,7 @@ func (s *Server) openRequest(r *http.Request, ev *rest.Event, view stock.HoldVie
 	open = order.OpenRequest{Hold: view, Lines: ev.OrderLines(view.Seats), Currency: ev.Currency, ClientIP: s.ClientIP(r)}
 	if b := details.Buyer; b != nil {
 		open.Name, open.Email = rest.ValueOr(b.Name, "").String(), rest.StringValue(b.Email)
+		open.Billing = b.Billing.details()
 		open.Language = string(locale.Match(rest.StringValue(b.Language), r.Header.Get("Accept-Language")))
 		b.Language = nil // not fingerprinted, because a retry may come from a page in another language
 	}

@@ -2,6 +2,7 @@ package orders
 
 import (
 	"cmp"
+	"encoding/json"
 	"fmt"
 	"net/http"
 	"strings"
@@ -26,6 +27,9 @@ type DocumentDoc struct {
 	Seats    []string `json:"seats,omitempty"`
 	// ChargedBack marks the credit note of a lost dispute, which has no refund.
 	ChargedBack bool `json:"charged_back,omitempty"`
+	RecipientDoc
+	Discount int64    `json:"discount,omitempty"` // net, and already deducted from Net
+	Taxes    []TaxDoc `json:"taxes,omitempty"`
 }
 
 type receiptLineDoc struct {
@@ -37,6 +41,8 @@ type receiptLineDoc struct {
 	Fee   int64  `json:"fee"`
 	Tax   int64  `json:"tax"`
 	State string `json:"state"`
+	rest.RatesDoc
+	List *listPriceDoc `json:"list_price,omitempty"`
 }
 
 // ReceiptDoc is the response with an order's invoices and credit notes.
@@ -63,9 +69,11 @@ func invoiceNumber(i *ledger.Invoice) string {
 // receipt is an order with its refunds, invoices and credit notes.
 type receipt struct {
 	*ledger.Order
-	ev       *rest.Event
-	refunds  []ledger.Refund
-	invoices []ledger.Invoice
+	ev        *rest.Event
+	refunds   []ledger.Refund
+	invoices  []ledger.Invoice
+	recipient RecipientDoc
+	taxes     []order.LineTax
 }
 
 func (s *Server) receipt(r *http.Request) (c receipt, err error) {
@@ -75,7 +83,14 @@ func (s *Server) receipt(r *http.Request) (c receipt, err error) {
 	if c.refunds, err = s.refundsOf(r.Context(), c.Order); err != nil {
 		return c, err
 	}
-	c.invoices, err = s.Orders.Invoices(r.Context(), c.ID)
+	if c.invoices, err = s.Orders.Invoices(r.Context(), c.ID); err != nil || s.invoicing == nil {
+		return c, err
+	}
+	// The recipient is read after the invoice is issued, when it can no longer change.
+	if c.recipient, err = s.recipientOf(r.Context(), c.ID); err != nil {
+		return c, err
+	}
+	c.taxes, err = s.invoicing.LineTaxes(r.Context(), c.ID)
 	return c, err
 }
 
@@ -93,13 +108,18 @@ func (s *Server) GetReceipt(w http.ResponseWriter, r *http.Request) error {
 	for _, l := range o.Lines {
 		seat := l.Seat
 		doc.Lines = append(doc.Lines, receiptLineDoc{ev.SeatLabel(seat), ev.SKU(seat), ev.SeatNames(seat),
-			rest.NameAt(ev.Types, l.Type), l.Face, l.Fee, l.Tax, cmp.Or(lineState(l, o.refunds), "live")})
+			rest.NameAt(ev.Types, l.Type), l.Face, l.Fee, l.Tax, cmp.Or(lineState(l, o.refunds), "live"),
+			rest.NewRatesDoc(l.Rates), listPriceOf(l)})
 		doc.Net, doc.Tax = doc.Net+l.Face+l.Fee, doc.Tax+l.Tax
 	}
 	for i := range o.invoices {
 		n := &o.invoices[i]
 		one := DocumentDoc{Kind: n.Kind, Number: invoiceNumber(n), Currency: n.Currency, Net: n.Net, Tax: n.Tax,
-			Total: n.Net + n.Tax, Issuer: n.Issuer, At: rest.FormatTime(n.At)}
+			Total: n.Net + n.Tax, Issuer: n.Issuer, At: rest.FormatTime(n.At), RecipientDoc: o.recipient,
+			Discount: o.discountOf(n)}
+		for _, t := range o.taxesOf(n) {
+			one.Taxes = append(one.Taxes, TaxDoc{json.Number(t.Rate.String()), t.Net, t.Tax})
+		}
 		if n.Kind == kindCreditNote {
 			if one.ChargedBack = lineState(ledger.Line{Refund: n.Refund}, o.refunds) == "charged_back"; !one.ChargedBack {
 				one.Refund = rest.PrefixRefund + n.Refund.String()
@@ -174,7 +194,8 @@ func (o receipt) paper(p rest.PrintOptions, titles map[string]string) *paper.Rec
 		net, tax = net+l.Face+l.Fee, tax+l.Tax
 		line := paper.ReceiptLine{Place: ev.PrintedSeat(l.Seat).Line(p.Lang),
 			Type: paper.TypeName(p.Lang, rest.NameAt(ev.Types, l.Type)),
-			Face: amount(l.Face), Fee: amount(l.Fee), Tax: amount(l.Tax), Total: amount(l.Face + l.Fee + l.Tax)}
+			Face: amount(l.Face), Fee: amount(l.Fee), Tax: amount(l.Tax), Total: amount(l.Face + l.Fee + l.Tax),
+			Details: o.printedLineDetails(l, p)}
 		if doc.Goods {
 			line.Type = ""
 		}
@@ -188,7 +209,7 @@ func (o receipt) paper(p rest.PrintOptions, titles map[string]string) *paper.Rec
 		doc.Seller = cmp.Or(doc.Seller, n.Issuer)
 		one := paper.Document{Title: p.Text("invoice"), Number: invoiceNumber(n),
 			At: p.Lang.Date(ev.PrintedTime(n.At, p)), Issuer: n.Issuer, Net: amount(n.Net),
-			Tax: amount(n.Tax), Total: amount(n.Net + n.Tax)}
+			Tax: amount(n.Tax), Total: amount(n.Net + n.Tax), Details: o.printedDetails(n, p)}
 		if n.Kind == kindCreditNote {
 			one.Title, credited = p.Text("credit_note"), credited+n.Net+n.Tax
 			places := make([]string, 0, len(n.Seats))

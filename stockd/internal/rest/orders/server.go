@@ -19,10 +19,13 @@ type Config struct {
 type Server struct {
 	*rest.Shared
 	Config
-	lost *rest.RateLimiter // limits requests for lost tickets
+	lost      *rest.RateLimiter // limits requests for lost tickets
+	invoicing invoicing         // nil if Orders does not implement it
 }
 
 // New returns a Server.
 func New(shared *rest.Shared, cfg Config) *Server {
-	return &Server{Shared: shared, Config: cfg, lost: newLostLimit()}
+	s := &Server{Shared: shared, Config: cfg, lost: newLostLimit()}
+	s.invoicing, _ = cfg.Orders.(invoicing)
+	return s
 }

@@ -44,6 +44,7 @@ var (
 	TicketRefused        = define("ticket-refused", http.StatusConflict, "The ticket cannot be changed")
 	NameMissing          = define("name-missing", http.StatusConflict, "The ticket needs a name first")
 	MailRefused          = define("mail-refused", http.StatusConflict, "The mail cannot be sent")
+	InvoiceIssued        = define("invoice-issued", http.StatusConflict, "The invoice is already issued")
 	ReferenceTaken       = define("reference-taken", http.StatusConflict, "The payment reference is in use")
 	OutcomeConflict      = define("outcome-conflict", http.StatusConflict, "The payment cannot have this outcome")
 	TillEntryRejected    = define("till-entry-rejected", http.StatusConflict, "The till entry cannot be recorded")

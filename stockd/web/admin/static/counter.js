@@ -1,5 +1,6 @@
 // The counter of the box office: choose places, take the money, hand out the tickets.
 import {ask, get, post, allEvents, keepFresh, pathOf, pause} from './api.js';
+import {billingFields, billingOf} from './billing.js';
 import {element, fill, div, button, card, hint, redraw, table, twoLines} from './dom.js';
 import {form, field, choice, check, grid, group, wrong, more} from './form.js';
 import {cost, count, howToWrite, minorOf, money, number, placeOf, when, wordFor, zoneOf} from './format.js';
@@ -110,12 +111,13 @@ class Counter {
     let order = null;
     const read = () => get(`/v1/orders/${order.id}`);
     const unpaid = (o) => ['pending_payment', 'paying'].includes(o.state);
-    const action = async ({method, given, reference, reason, name, email}) => {
+    const action = async ({method, given, reference, reason, name, email, ...values}) => {
       const change = method === 'cash' && given ? minorOf(given, currency) - total : 0;
       if (Number.isNaN(change)) throw wrong('given', howToWrite(currency));
       if (change < 0) throw wrong('given', `${money(-change, currency)} is missing.`);
       this.#putBack = null; // from here on it may be paid
-      order = await (order ? read() : post(`/v1/holds/${hold.id}/order`, {buyer: {name, email}}));
+      const billing = billingOf('buyer/billing/', values);
+      order = await (order ? read() : post(`/v1/holds/${hold.id}/order`, {buyer: {name, email, billing}}));
       if (unpaid(order)) await post(`/v1/orders/${order.id}/payments`, {provider: 'desk', method, reference, reason});
       for (let n = 0; (order = await read()).state === 'paid' && n < 20; n += 1) await pause(150);
       await this.#done(order, change);
@@ -145,7 +147,8 @@ class Counter {
         {type: 'radio', value, checked: value === 'cash', onchange: () => fill(extra, extras[value])})))),
       fill(extra, extras.cash),
       more('Buyer (optional)', field('Name', 'name', {maxLength: 200, help: 'Support finds the order by it.'}),
-        field('E-mail address', 'email', {inputMode: 'email', spellcheck: false}))));
+        field('E-mail address', 'email', {inputMode: 'email', spellcheck: false})),
+      more('Invoice for a company', ...billingFields('buyer/billing/'))));
   }
 
   async #done(order, change) {

@@ -15,6 +15,7 @@ const deeds = {
   'payment.desk': 'Sold at the counter', 'order.refund': 'Refunded', 'order.cancel': 'Cancelled an order',
   'order.link': 'Made a link to an order', 'order.open': 'Began an order', 'hold.create': 'Took places for a sale',
   'hold.release': 'Put places back', 'payment.start': 'Began a payment',
+  'order.billing': 'Set billing details',
   'order.search': 'Looked up orders', 'order.address': 'Corrected an address', 'order.mail': 'Sent tickets again',
   'ticket.read': 'Read tickets', 'ticket.print': 'Printed tickets', 'ticket.name': 'Changed the name on a ticket',
   'ticket.offer': 'Offered a ticket', 'ticket.offer.cancel': 'Withdrew the offer of a ticket',

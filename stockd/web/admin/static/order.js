@@ -1,5 +1,6 @@
 // One order as support sees it: buyer, mail, seats and payments, and how to get the tickets to the buyer.
 import {ask, get, post, may, keepFresh} from './api.js';
+import {billingFields} from './billing.js';
 import {element, div, badge, button, card, hint, link, redraw, say, table, twoLines, warnings} from './dom.js';
 import {field, check, dialog, copyDialog, withSite} from './form.js';
 import {cost, money, placeOf, when, zoneOf} from './format.js';
@@ -40,6 +41,15 @@ function buyerCard({order, event, found, refresh}) {
     if (!await withSite('A link to this order', 'Show the link', make)) return;
     await copyDialog('A link to this order', `It works until ${when(made.expires_at)}.`, made.site + made.url);
   };
+  const bill = async () => {
+    const {billing} = await get(`${path}/billing`);
+    const action = async (body) => {
+      await ask('PUT', `${path}/billing`, {body});
+      say('The billing details are saved.');
+    };
+    await dialog({title: 'Billing details', submit: 'Save', action},
+      hint('They can change until the invoice is issued. Opening the receipt issues it.'), billingFields('', billing));
+  };
   const act = (text, action, className = 'quiet') =>
     button(text, () => action().then(refresh), {className, ariaLabel: text});
   return card('Buyer',
@@ -53,7 +63,7 @@ function buyerCard({order, event, found, refresh}) {
     }),
     order.mail?.reason && warnings([order.mail.reason]),
     div('buttons', mails && buyer.email && act('Send the tickets again', send, 'primary'), act(title, correct),
-      act('Make a link', share)));
+      act('Make a link', share), act('Billing details', bill)));
 }
 
 function cards(shown) {

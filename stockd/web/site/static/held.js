@@ -15,6 +15,13 @@ const extendsFrom = 180; // seconds left
 
 const canExtend = (hold) => hold.expires_in_s < hold.max_expires_in_s;
 
+function buyerOf(form) {
+  const [name, email, company, address, country, vat] =
+    ['name', 'email', 'company', 'address', 'country', 'vat_id'].map((field) => form.get(field).trim());
+  if (!(company + address + vat)) return {name, email}; // a country alone may be autofilled
+  return {name, email, billing: {name: company || name, address, country, vat_id: vat}};
+}
+
 export class Held {
   #hold = null;
   #order = null;
@@ -186,7 +193,7 @@ export class Held {
     $('pay').disabled = true;
     try {
       // An open order has fixed prices. A second click only starts the payment that did not start.
-      this.#order ??= await openOrder(this.#hold, {name: form.get('name'), email: form.get('email')});
+      this.#order ??= await openOrder(this.#hold, buyerOf(form));
       const payment = await pay(this.#order.id);
       location.assign(payment.pay_url || `/tickets?order=${this.#order.id}`);
     } catch (e) {
