@@ -1,8 +1,11 @@
 -- settlement:PROVIDER:ID is the part of a settlement line that only the provider knows. A line is posted when it is
--- first imported, and again if it is imported after the withdrawal of its last file, which reversed it. Its other
--- entries only move it between files.
+-- first imported, and again if it is imported after the withdrawal of its last file, which reversed it. If it had
+-- nothing to post, the file that names its payout may add a currency conversion. Its other entries only move it between
+-- files.
 WITH entries AS (
-    SELECT e.*, e.take = 1 OR coalesce(lag(w.withdrawn_at) OVER line < f.imported_at, false) AS posted,
+    SELECT e.*, e.take = 1 OR coalesce(lag(w.withdrawn_at) OVER line < f.imported_at, false)
+               OR lag(e.payout_ref IS NULL AND e.fee = 0 AND e.sold_currency IS NULL
+                   AND e.category NOT IN ('payout', 'fee', 'adjustment'), 1, false) OVER line AS posted,
            lead(e.take) OVER line IS NULL AND w.file IS NOT NULL AS withdrawn
       FROM ledger.settlement_entries e JOIN ledger.settlement_files f ON f.id = e.file
       LEFT JOIN ledger.settlement_withdrawals w ON w.file = e.file

@@ -7,7 +7,10 @@ SELECT format('sales event %s seat %s version %s', s.event, s.seat, s.sold_ver),
   FROM ledger.sales s LEFT JOIN ledger.order_lines l ON l.order_id = s.order_id AND l.seat = s.seat
  WHERE s.price IS DISTINCT FROM l.face + l.fee + l.tax
    AND NOT (s.order_id IN (SELECT order_id FROM failed_captures)
-       AND (l.seat IS NULL OR s.order_id IN (SELECT order_id FROM adoptions)))
+       AND (l.seat IS NULL OR s.order_id IN (SELECT order_id FROM adoptions)
+           -- another line has moved to its seat
+           OR s.ended_seq IS NOT NULL AND EXISTS (SELECT FROM ledger.order_lines x
+               WHERE x.order_id = s.order_id AND x.face + x.fee + x.tax = s.price)))
 UNION ALL
 -- An included tax is rounded on the gross amount, so it can differ from net × rate by up to (1 + rate) / 2.
 SELECT format('order_lines order %s seat %s', t.order_id, t.seat), t.order_id,
