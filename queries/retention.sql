@@ -158,11 +158,11 @@ UPDATE ledger.contacts c SET opened_at = NULL, (sealed, addressed, words) = (
 RETURNING (c.sealed IS NULL)::boolean AS ended;
 
 -- name: BillingErase :execrows
-UPDATE ledger.billing SET sealed = NULL WHERE order_id = sqlc.arg(order_id) AND sealed IS NOT NULL;
+UPDATE ledger.billing SET sealed = NULL, reviewed = true WHERE order_id = sqlc.arg(order_id) AND sealed IS NOT NULL;
 
 -- Erases billing details once both their event's end and their last change are before the given time.
 -- name: BillingExpire :execrows
-UPDATE ledger.billing SET sealed = NULL WHERE order_id = ANY (ARRAY(
+UPDATE ledger.billing SET sealed = NULL, reviewed = true WHERE order_id = ANY (ARRAY(
     SELECT d.order_id FROM ledger.events e,
            LATERAL (SELECT x.order_id FROM ledger.billing x
                      WHERE x.event = e.id AND x.sealed IS NOT NULL AND x.given_at < sqlc.arg(before)::timestamptz

@@ -13,7 +13,7 @@ import (
 )
 
 const BillingErase = `-- name: BillingErase :execrows
-UPDATE ledger.billing SET sealed = NULL WHERE order_id = $1 AND sealed IS NOT NULL
+UPDATE ledger.billing SET sealed = NULL, reviewed = true WHERE order_id = $1 AND sealed IS NOT NULL
 `
 
 func (q *Queries) BillingErase(ctx context.Context, orderID uuid.UUID) (int64, error) {
@@ -25,7 +25,7 @@ func (q *Queries) BillingErase(ctx context.Context, orderID uuid.UUID) (int64, e
 }
 
 const BillingExpire = `-- name: BillingExpire :execrows
-UPDATE ledger.billing SET sealed = NULL WHERE order_id = ANY (ARRAY(
+UPDATE ledger.billing SET sealed = NULL, reviewed = true WHERE order_id = ANY (ARRAY(
     SELECT d.order_id FROM ledger.events e,
            LATERAL (SELECT x.order_id FROM ledger.billing x
                      WHERE x.event = e.id AND x.sealed IS NOT NULL AND x.given_at < $1::timestamptz

@@ -17,7 +17,8 @@ COMMENT ON COLUMN ledger.billing.event IS 'The event of the order, whose end sta
 COMMENT ON COLUMN ledger.billing.sealed IS
     'Name, address, country and VAT ID, encrypted. Null once erased; the row stays, so that a retry cannot refill it.';
 COMMENT ON COLUMN ledger.billing.given_at IS 'When the details were given or last corrected.';
-COMMENT ON COLUMN ledger.billing.reviewed IS 'Whether retention has checked that the order was paid.';
+COMMENT ON COLUMN ledger.billing.reviewed IS
+    'Whether retention has checked that the order was paid, or the details are erased.';
 
 GRANT SELECT, INSERT, UPDATE (sealed, given_at, reviewed) ON ledger.billing TO ledger_checkout;
 

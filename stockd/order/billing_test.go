@@ -69,3 +69,18 @@ func TestBillingRetention(t *testing.T) {
 		}
 	}
 }
+
+// Details that were erased on request do not count again as those of an unpaid order.
+func TestErasedBillingIsCountedOnce(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	id := w.namedOrder()
+	w.mustSucceed(w.service.SetBilling(t.Context(), id, company))
+	erased, err := w.ledger.Erase(t.Context(), id, "tester", true, w.now())
+	w.mustSucceed(err)
+	ended, err := w.ledger.Retain(t.Context(), ledger.Retention{Names: time.Hour}, 10, w.now().Add(2*time.Hour))
+	w.mustSucceed(err)
+	if erased["billing"] != 1 || ended["billing"]+ended["unpaid_billing"] != 0 {
+		t.Errorf("erased %v, then expired %v", erased, ended)
+	}
+}
