@@ -165,13 +165,13 @@ func (e *eventChange) addPrices(ev *shop.Event, change map[string]any) error {
 		}
 		prices = append(prices, price)
 	}
-	prices, err := e.AddRates(ev, prices)
-	if len(prices) > 0 {
-		change["prices"] = prices
-	}
 	for _, text := range e.RemovePrice {
 		removed = append(removed, eventflags.ParsePriceKey(ev, text))
 		change["remove_prices"] = removed
+	}
+	prices, err := e.AddRates(ev, prices, removed...)
+	if len(prices) > 0 {
+		change["prices"] = prices
 	}
 	return err
 }

@@ -1,7 +1,11 @@
 package eventflags
 
 import (
+	"cmp"
+	"errors"
 	"fmt"
+	"maps"
+	"slices"
 
 	"ticketrush/client/shop"
 	"ticketrush/ledger/money"
@@ -45,20 +49,24 @@ func (t *TaxFlags) fields() (map[string]any, error) {
 
 // AddRates adds the flags to the prices of a request. If there are none, it returns the event's prices with the new
 // rates instead: with an included tax or no rate the buyer pays the same as before, and otherwise the net amounts stay.
-func (t *TaxFlags) AddRates(ev *shop.Event, prices []map[string]any) ([]map[string]any, error) {
+// removed holds the keys of the prices that the request removes.
+func (t *TaxFlags) AddRates(ev *shop.Event, prices []map[string]any,
+	removed ...map[string]any) ([]map[string]any, error) {
 	fields, err := t.fields()
 	if err != nil || !t.Given() {
 		return prices, err
 	}
 	if len(prices) == 0 {
 		for _, p := range ev.Prices {
-			prices = append(prices, t.currentPrice(p))
+			if !slices.ContainsFunc(removed, func(key map[string]any) bool {
+				return key["category"] == p.Category && key["type"] == p.Type
+			}) {
+				prices = append(prices, t.currentPrice(p))
+			}
 		}
 	}
 	for _, price := range prices {
-		for name, value := range fields {
-			price[name] = value
-		}
+		maps.Copy(price, fields)
 	}
 	return prices, nil
 }
@@ -75,14 +83,28 @@ func (t *TaxFlags) currentPrice(p shop.Price) map[string]any {
 	case p.TaxIncluded && p.FeeTax != nil:
 		price["face"] = p.Face + p.Tax - *p.FeeTax
 	case p.TaxIncluded:
-		price["face"] = p.Face + p.Tax
+		feeTax := t.feeShare(p)
+		price["face"], price["fee"] = p.Face+p.Tax-feeTax, p.Fee+feeTax
 	}
 	return price
+}
+
+// feeShare returns the part of a price's tax amount that is on its fee: what exceeds the tax of the face value at the
+// new rate, up to the tax of the fee. If the amount was computed from these rates, both net amounts thus stay.
+func (t *TaxFlags) feeShare(p shop.Price) int64 {
+	rate, _ := stock.ParseTaxRate(t.TaxRate) // validated by fields
+	feeRate, _ := stock.ParseTaxRate(t.FeeTaxRate)
+	added := stock.NewPrice(p.Face, p.Fee, rate, cmp.Or(feeRate, rate), false)
+	return min(max(p.Tax-(added.Tax-added.FeeTax), 0), added.FeeTax)
 }
 
 // SetDefaults applies the flags to the items of a stock list, where their own cells are empty.
 func (t *TaxFlags) SetDefaults(items []stocklist.Item) error {
 	fields, err := t.fields()
+	if err != nil {
+		return err
+	}
+	rated := false
 	for i := range items {
 		item := &items[i]
 		if item.TaxRate == "" {
@@ -91,6 +113,7 @@ func (t *TaxFlags) SetDefaults(items []stocklist.Item) error {
 		if item.TaxRate == "" {
 			continue
 		}
+		rated = true
 		if item.FeeTaxRate == "" {
 			item.FeeTaxRate, _ = fields["fee_tax_rate"].(string)
 		}
@@ -98,7 +121,11 @@ func (t *TaxFlags) SetDefaults(items []stocklist.Item) error {
 			item.TaxIncluded = t.TaxIncluded
 		}
 	}
-	return err
+	if !rated && (t.FeeTaxRate != "" && t.FeeTaxRate != noRate || t.TaxIncluded != nil && *t.TaxIncluded) {
+		return errors.New("--tax-included and --fee-tax-rate need a tax rate: pass --tax-rate, or fill the column " +
+			"\"tax rate\"")
+	}
+	return nil
 }
 
 // FormatPrice returns the cells of a table row for a price, each after a tab: the net amounts, the tax, the total and,
