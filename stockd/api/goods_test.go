@@ -440,6 +440,8 @@ func featuresNeedFinishedUpgrade(t *testing.T, c *ownShopTest) {
 	c.change(c.slug, `{"holds":"key"}`).want(t, 409, "upgrade-pending")
 	c.change(c.slug, `{"prices":[{"category":"A","type":"adult","face":5000,"tax_rate":7}]}`).
 		want(t, 409, "upgrade-pending")
+	rated := strings.Replace(c.eventBody("rated", "e2e", ""), `"prices":[{`, `"prices":[{"tax_rate":0,`, 1)
+	c.do(0, "POST", "/v1/events", rated, bearerKey(opsKey)).want(t, 409, "upgrade-pending")
 	c.unchanged(func() { c.do(0, "POST", path+"/refunds", `{"restock":false}`, c.shop).want(t, 409, "upgrade-pending") })
 	c.change(c.slug, `{"holds":"public","external_mail":true}`).want(t, 200, "").shows(t, `"external_mail":true`)
 	c.do(0, "POST", path+"/refunds", `{"restock":true}`, c.shop).want(t, 201, "")

@@ -22,6 +22,13 @@ func (w *world) expiredOrder(segments int) (ledger.Order, ledger.Payment) {
 	w.t.Helper()
 	w.setClockAndDrop(0, false)
 	o, p := w.payingOrder(segments)
+	w.expire(o, p)
+	return o, p
+}
+
+// expire lets a paying order expire, and then authorises its payment at the provider.
+func (w *world) expire(o ledger.Order, p ledger.Payment) {
+	w.t.Helper()
 	w.advanceClock(2 * time.Minute)
 	w.until("the order has expired", func() bool {
 		_ = w.service.Tidy(w.t.Context())
@@ -37,7 +44,6 @@ func (w *world) expiredOrder(segments int) (ledger.Order, ledger.Payment) {
 		return err == nil && !found
 	})
 	w.card.setState(p.ProviderRef, order.PaymentAuthorized, p.Amount)
-	return o, p
 }
 
 // advanceClock moves the service's clock forward by d.
