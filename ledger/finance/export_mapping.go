@@ -16,6 +16,7 @@ import (
 
 	"golang.org/x/text/width"
 
+	"ticketrush/stockd/stock"
 	"ticketrush/stockd/table"
 )
 
@@ -113,7 +114,6 @@ func identifier(row *table.Row, column string) string {
 var (
 	// A spreadsheet takes 2300:7 for hours and minutes, and saves it as 2300:07:00.
 	durationAccount = regexp.MustCompile(`^(\d{4}:\d\d):00$`)
-	ratePattern     = regexp.MustCompile(`^(\d{1,3})(?:[.,](\d{1,3}))? ?%?$`)
 	ownerPattern    = regexp.MustCompile(`^[a-z0-9][a-z0-9_.-]{0,62}$`)
 )
 
@@ -135,9 +135,11 @@ func parseAccount(text string) (account, why string) {
 			return "", "must end with the name of a provider or organiser, as in 1100:stripe"
 		}
 	case "2300":
-		if suffix = parseRate(suffix); suffix == "" {
+		rate, err := stock.ParseTaxRate(suffix)
+		if err != nil {
 			return "", "must end with a tax rate from 0 to 100 with at most three decimals, as in 2300:19"
 		}
+		suffix = rate.String()
 	case "2400", "2410":
 		event, err := strconv.ParseUint(suffix, 10, 31)
 		if err != nil || event == 0 {
@@ -148,18 +150,4 @@ func parseAccount(text string) (account, why string) {
 		return "", "has no subaccounts: write " + family
 	}
 	return family + ":" + suffix, ""
-}
-
-// parseRate returns a percentage without leading and trailing zeros, or "" if it is not a possible tax rate.
-func parseRate(text string) string {
-	parts := ratePattern.FindStringSubmatch(text)
-	if parts == nil {
-		return ""
-	}
-	whole, _ := strconv.Atoi(parts[1]) // at most three digits
-	fraction := strings.TrimRight(parts[2], "0")
-	if whole > 100 || whole == 100 && fraction != "" {
-		return ""
-	}
-	return strings.TrimSuffix(strconv.Itoa(whole)+"."+fraction, ".")
 }
