@@ -149,3 +149,13 @@ func (c *closer) checkMappedJournal(day time.Time) {
 		t.Errorf("the journal has other rows with the template %q", filled)
 	}
 }
+
+// Units from before schema 16 are stored in the first category, so their area's category takes precedence.
+func TestLinesUseCategoryOfArea(t *testing.T) {
+	t.Parallel()
+	c := newCloser(t)
+	c.sale(1, 0)
+	c.bypassTriggers(`INSERT INTO ledger.price_tiers(event, category, type, category_name, type_name, face, fee, tax)
+		SELECT id, 7, 0, 'floor', 'adult', 5000, 300, 0 FROM ledger.events; UPDATE ledger.segments SET category = 7`)
+	c.wantColumns(finance.ExportOptions{Kind: "lines"}, "category", "floor")
+}

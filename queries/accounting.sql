@@ -86,7 +86,7 @@ SELECT o.id::text, o.day::text, o.at::text, e.organiser, e.slug,
   LEFT JOIN ledger.seats s ON s.event = o.event AND s.seat = l.seat
   LEFT JOIN ledger.segments g ON g.event = o.event AND g.segment = l.seat >> 24
   LEFT JOIN types n ON n.event = o.event AND n.type = l.type
-  LEFT JOIN categories c ON c.event = o.event AND c.category = coalesce(s.category, g.category)
+  LEFT JOIN categories c ON c.event = o.event AND c.category = coalesce(g.category, s.category)
   LEFT JOIN ledger.refunds f ON f.id = l.refund LEFT JOIN ledger.disputes d ON d.id = l.refund
  ORDER BY o.day, o.at, o.id, l.seat;
 
