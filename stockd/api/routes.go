@@ -117,7 +117,7 @@ func (s *server) staffRoutes() []route {
 		{http.MethodGet, "/v1/till/invoices", s.boxoffice.ListOpenInvoices, withKey, operate},
 		{http.MethodPost, "/v1/till/deposits", s.boxoffice.RecordDeposit, withKey, operate},
 		{http.MethodPost, "/v1/till/entries/{entry}/reversal", s.boxoffice.ReverseTillEntry, withKey, operate},
-		{http.MethodPost, "/v1/orders/{id}/invoice-payments", s.boxoffice.RecordInvoicePayment, withKey, operate},
+		{http.MethodPost, "/v1/orders/{id}/invoice-payments", s.boxoffice.RecordInvoicePayment, withKey, buy},
 		{http.MethodGet, "/v1/events/{ev}/guests", s.boxoffice.ListGuests, withKey, operate},
 		{http.MethodPost, "/v1/events/{ev}/guests", s.boxoffice.InviteGuests, withKey, export.withDryRun()},
 		{http.MethodPost, "/v1/order-searches", s.boxoffice.FindOrders, withKey, operate},
