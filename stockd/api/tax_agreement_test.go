@@ -241,7 +241,7 @@ func (m *taxModel) read(o *taxOrder) orders.OrderDoc {
 func (m *taxModel) settle(o *taxOrder, states ...string) {
 	m.until(fmt.Sprint("the order is ", states), func() bool {
 		doc := m.read(o)
-		return slices.Contains(states, string(doc.State)) && doc.Payments[0].State != "authorized" &&
+		return slices.Contains(states, doc.State) && doc.Payments[0].State != "authorized" &&
 			!slices.ContainsFunc(doc.Refunds, func(r orders.RefundDoc) bool { return r.State != "sent" })
 	})
 }
