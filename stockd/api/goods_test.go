@@ -113,9 +113,8 @@ func goodsHaveNoDateOrTickets(t *testing.T, c *ownShopTest) {
 			(SELECT string_agg(kind, ' ' ORDER BY number) FROM ledger.invoices WHERE 'ord_' || order_id = $1))`,
 			order.string("id"))
 	}
-	if got := documents(); got != "0 0 invoice" {
-		t.Errorf("tickets, mails and documents: %s", got)
-	}
+	// InvoicesDue skips an order while a background job has locked it.
+	c.until("there is an invoice, and no ticket or mail", func() bool { return documents() == "0 0 invoice" })
 	cookie := header("Cookie", rest.CookieName(order.string("id"))+"="+order.string("token"))
 	c.do(0, "GET", "/v1/orders", "", cookie).shows(t, `"event_name":"Drop"`, "!starts_at")
 	c.do(0, "POST", "/v1/order-searches", `{"text":"ada@example.org"}`, ops).shows(t, `"event_name":"Drop"`, "!starts_at")
@@ -129,9 +128,7 @@ func goodsHaveNoDateOrTickets(t *testing.T, c *ownShopTest) {
 	}
 	c.invite("", "name\nAda\n").want(t, 404, "not-found").shows(t, "sale of goods")
 	c.do(0, "POST", path+"/refunds", "", ops).want(t, 201, "").shows(t, `"restock":true`)
-	if got := documents(); got != "0 0 invoice credit_note" {
-		t.Errorf("tickets, mails and documents after the refund: %s", got)
-	}
+	c.until("there is a credit note too", func() bool { return documents() == "0 0 invoice credit_note" })
 	c.awaitCounts("[{EU42 3} {EU43/W 2}]")
 }
 
