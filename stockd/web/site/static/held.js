@@ -56,7 +56,7 @@ export class Held {
     const groups = grouped(hold.items, (i) => [i.type, i.space, priceOf(i.price), this.#restricted(i)]);
     $('held-items').replaceChildren(...groups.map((group) => this.#line(group)));
     const sum = (part, items = hold.items) => items.reduce((n, i) => n + part(i.price ?? {}) * (i.quantity ?? 1), 0);
-    const [total, fee] = [sum(priceOf), sum((p) => p.fee || 0)];
+    const [total, fee] = [sum(priceOf), sum((p) => (p.fee || 0) + (p.fee_tax || 0))];
     $('held-total').textContent = money(total);
     $('held-fee').textContent = fee ? t('buy.total_fees', {fee: money(fee)}) : t('buy.total');
     $('pay').disabled = false; // after the browser's Back from the bank the page is as it was
