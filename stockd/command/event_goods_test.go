@@ -45,7 +45,9 @@ func TestEventCommandsSellGoods(t *testing.T) {
 		"--external-invoices")
 	event(true, `external_invoices: "true" → "false"`, "change", "drop", "--no-external-invoices")
 	event(true, "from 2 to 9", "capacity", "drop", "EU43", "9")
-	order := strings.Fields(event(true, "139.00 EUR", "sell", "drop", "--area", "EU42", "--method", "cash") + " -")[0]
+	event(false, "billing", "sell", "drop", "--area", "EU42", "--method", "cash", "--billing-vat-id", "DE1")
+	order := strings.Fields(event(true, "139.00 EUR", "sell", "drop", "--area", "EU42", "--method", "cash",
+		"--billing-name", "Example GmbH", "--billing-address", "Weg 1, Hof 2", "--billing-address", "Berlin") + " -")[0]
 	event(true, "refunded; not restocked", "refund", order, "--no-restock")
 	event(true, `goods; room "" 12 units`, "show", "drop")
 

@@ -14,6 +14,7 @@ import (
 	"ticketrush/client/shop"
 	"ticketrush/ledger/money"
 	"ticketrush/stockd/command/failure"
+	"ticketrush/stockd/internal/eventflags"
 )
 
 // itemRef identifies a seat or an area unit in a hold or order.
@@ -64,6 +65,7 @@ type eventSell struct {
 	Reason     string   `help:"Reason to record in the audit log."`
 	Out        string   `type:"path" placeholder:"FILE" help:"File for the ticket PDF. Default: tickets-NUMBER.pdf."`
 	DryRun     bool     `help:"Hold the seats, print their price and release them."`
+	eventflags.Billing
 }
 
 // holdRequest returns the body of the request that creates the hold.
@@ -108,8 +110,8 @@ func (e *eventSell) Run(ctx context.Context, con console) error {
 		fmt.Fprintf(con.out, "%s; dry run: nothing was sold\n", summarizeItems(hold.Items))
 		return callAPI(ctx, api, http.MethodDelete, "/v1/holds/"+hold.ID, nil, nil)
 	}
-	if err := callAPI(ctx, api, http.MethodPost, "/v1/holds/"+hold.ID+"/order", nil, &order); err != nil {
-		return err
+	if err := callAPI(ctx, api, http.MethodPost, "/v1/holds/"+hold.ID+"/order", e.OrderRequest(), &order); err != nil {
+		return errors.Join(err, callAPI(ctx, api, http.MethodDelete, "/v1/holds/"+hold.ID, nil, nil))
 	}
 	path := "/v1/orders/" + order.ID
 	if err := callAPI(ctx, api, http.MethodPost, path+"/payments",
