@@ -215,8 +215,24 @@ func documentsShowRates(t *testing.T, c *ownShopTest) {
 		{"category":"B","type":"adult","face":2000,"fee":100,"tax_rate":19},
 		{"category":"B","type":"child","face":1000,"fee":0,"tax":70}]}`).want(t, 200, "")
 	path := c.sellDiscounted(`{"seat":"N-1-1"},{"area":"floor"},{"area":"floor","type":"child"}`, 10, deskPayment("cash"))
+	single := func(form, number string) result {
+		return c.do(0, "GET", path+"/receipt."+form+"?document="+number, "", c.clerk)
+	}
+	invoice := c.documents(path)[0].Number
+	before := single("pdf", invoice).want(t, 200, "")
 	c.do(0, "POST", path+"/refunds", `{"items":[{"seat":"N-1-1"}]}`, bearerKey(opsKey)).want(t, 201, "")
 	docs := c.documents(path)
+	if string(single("pdf", invoice).text) != string(before.text) {
+		t.Error("a refund changed the invoice")
+	}
+	single("pdf", "HOUSE-999999").want(t, 404, "not-found")
+	note := single("html", docs[1].Number).want(t, 200, "")
+	note.shows(t, "<h1>Credit note "+docs[1].Number)
+	note.shows(t, "Corrects invoice "+invoice)
+	if text := string(note.text); strings.Contains(text, "child") || strings.Contains(text, "Invoice "+invoice) {
+		t.Errorf("the credit note has other lines or documents: %s", text)
+	}
+	c.wantPrinted(path, "Corrects invoice "+invoice)
 	for i, want := range []string{
 		`800 [{"tax_rate":8.875,"net":4500,"tax":399},{"tax_rate":19,"net":2100,"tax":399},{"net":900,"tax":63}]`,
 		`500 [{"tax_rate":8.875,"net":4500,"tax":399},{"tax_rate":19,"net":200,"tax":38}]`,

@@ -1540,7 +1540,7 @@ paths:
       tags: [orders]
       summary: Get the receipt as a printable page.
       security: [{orderToken: []}, {apiKey: [support]}]
-      parameters: [{$ref: '#/components/parameters/TimeZoneQuery'}, {$ref: '#/components/parameters/PrintLanguage'}]
+      parameters: [{$ref: '#/components/parameters/DocumentQuery'}, {$ref: '#/components/parameters/TimeZoneQuery'}, {$ref: '#/components/parameters/PrintLanguage'}]
       responses: *printed
 
   /v1/orders/{id}/receipt.pdf:
@@ -1550,7 +1550,7 @@ paths:
       tags: [orders]
       summary: Get the receipt as a PDF.
       security: [{orderToken: []}, {apiKey: [support]}]
-      parameters: [{$ref: '#/components/parameters/TimeZoneQuery'}, {$ref: '#/components/parameters/PrintLanguage'}]
+      parameters: [{$ref: '#/components/parameters/DocumentQuery'}, {$ref: '#/components/parameters/TimeZoneQuery'}, {$ref: '#/components/parameters/PrintLanguage'}]
       responses: *printed
 
   /v1/orders/{id}/links:
@@ -2575,6 +2575,8 @@ components:
       {name: code, in: query, description: How codes are drawn., schema: {type: string, enum: [qr, aztec], default: qr}}
     PrintLanguage:
       {name: lang, in: query, description: 'The language of what is printed: en, de, fr, es, it, pt, nl, pl, ja or ar. Without one of these, `Accept-Language` decides, and then English.', schema: {type: string}, example: de}
+    DocumentQuery:
+      {name: document, in: query, description: 'Print only the invoice or credit note with this number. Later refunds do not change it.', schema: {type: string}}
     TimeZoneQuery:
       {name: tz, in: query, description: 'Another time zone than that of the venue, for the times that are printed: a name of the IANA database.', schema: {type: string, maxLength: 64}, example: Europe/Berlin}
 

@@ -24,6 +24,33 @@ type Receipt struct {
 	Net, Tax, Total, Back     string // Back is the refunded amount, or empty
 	Documents                 []Document
 	PDFAt                     string // URL of the PDF
+	Single                    bool   // prints Documents[0] alone, under its own title
+}
+
+// Title returns the main heading.
+func (r *Receipt) Title() string {
+	if r.Single {
+		return r.Documents[0].Title + " " + r.Documents[0].Number
+	}
+	return Texts.Text(r.Language.OrEnglish(), "receipt")
+}
+
+// IssuerOf returns the issuer to print in a document's section, or "" if the receipt's heading is enough. A credit
+// note repeats the issuer, because it may be on another page.
+func (r *Receipt) IssuerOf(d Document) string {
+	if d.Issuer == r.Seller && (d.Corrects == "" || r.Single) {
+		return ""
+	}
+	return d.Issuer
+}
+
+// SubjectOf returns the lines that identify what a credit note corrects, or "" for an invoice.
+func (r *Receipt) SubjectOf(d Document) string {
+	if d.Corrects == "" || r.Single {
+		return d.Corrects
+	}
+	return d.Corrects + "\n" + Texts.Text(r.Language.OrEnglish(), "order") + " " + r.Order + "\n" +
+		joinNonEmpty(r.Event, r.When)
 }
 
 // ReceiptLine is a receipt's row for one ticket.
@@ -36,7 +63,8 @@ type ReceiptLine struct {
 // Document is an invoice or a credit note.
 type Document struct {
 	Title, Number, At   string
-	Issuer              string // may have several lines; omitted if it equals Receipt.Seller
+	Issuer              string // may have several lines
+	Corrects            string // a credit note's reference to its invoice
 	For                 string // the tickets of a credit note, one per line
 	Net, Tax, Total, ID string
 	Details             *DocumentDetails // may be nil
@@ -90,7 +118,7 @@ func (r *Receipt) HTML() ([]byte, error) {
 
 // PDF renders the receipt as an A4 document with the given creation date.
 func (r *Receipt) PDF(made time.Time) ([]byte, error) {
-	title := Texts.Text(r.Language, "receipt")
+	title := r.Title()
 	s := newSheet(r.Language, title+" "+r.Order, made)
 	small, body, bold := pdf.Style{Size: 9}, pdf.Style{Size: 10}, pdf.Style{Size: 12, Bold: true}
 	s.addText("H1", title, pdf.Style{Size: 18, Bold: true}, 0)
@@ -107,11 +135,15 @@ func (r *Receipt) PDF(made time.Time) ([]byte, error) {
 	s.addText("P", joinNonEmpty(r.Paid, s.translate("currency", "code", r.Currency)), small, 3)
 	for _, d := range r.Documents {
 		sums := r.Sums(d)
-		s.ensureSpace(25 + 5*float64(len(sums)+recipientLines(d))) // keeps a short document on one page
+		issuer, subject := r.IssuerOf(d), r.SubjectOf(d)
+		lines := len(sums) + recipientLines(d) + countLines(issuer) + countLines(subject) + min(countLines(d.For), 10)
+		s.ensureSpace(25 + 5*float64(lines)) // keeps a short document on one page
 		s.addText("H2", d.Title+" "+d.Number, bold, 8)
 		s.addText("P", d.At, body, 0)
-		if d.Issuer != r.Seller {
-			s.addText("P", d.Issuer, small, 0)
+		s.addText("P", subject, body, 0)
+		if issuer != "" {
+			s.addText("P", s.translate("seller"), pdf.Style{Size: 9, Bold: true}, 2)
+			s.addText("P", issuer, small, 0)
 		}
 		if d.Recipient() != "" {
 			s.addText("P", s.translate("recipient"), pdf.Style{Size: 9, Bold: true}, 2)
@@ -136,6 +168,13 @@ func recipientLines(d Document) int {
 		return 0
 	}
 	return strings.Count(d.Recipient(), "\n") + 2
+}
+
+func countLines(text string) int {
+	if text == "" {
+		return 0
+	}
+	return strings.Count(text, "\n") + 1
 }
 
 // LinesHeading returns the translation key for the heading of the first column.

@@ -1,6 +1,7 @@
 package paper_test
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
@@ -50,5 +51,26 @@ func TestReceiptShowsAllFields(t *testing.T) {
 	if document, err := r.PDF(made); err != nil || strings.Contains(strings.Join(pdftest.Pages(t, document), "\n"),
 		"Refunded") {
 		t.Errorf("the PDF shows a refund although there was none: %v", err)
+	}
+}
+
+func TestCreditNoteIsCompleteOnItsOwnPage(t *testing.T) {
+	t.Parallel()
+	note := paper.Document{Title: "Credit note", Number: "HOUSE-000009", Issuer: "Harbour Ltd", Total: "1.00",
+		Corrects: "Corrects invoice HOUSE-000007", Details: &paper.DocumentDetails{Recipient: "Example GmbH"}}
+	r := paper.Receipt{Order: "1b6d", Event: "Gala", Seller: note.Issuer, Documents: []paper.Document{note}}
+	for range 12 { // moves the credit note across a page break
+		r.Lines = append(r.Lines, slices.Repeat([]paper.ReceiptLine{{Place: "Balcony"}}, 4)...)
+		document, err := r.PDF(made)
+		if err != nil {
+			t.Fatal(err)
+		}
+		pages := pdftest.Pages(t, document)
+		_, section, _ := strings.Cut(pages[len(pages)-1], note.Number)
+		for _, want := range []string{note.Corrects, note.Issuer, "Example GmbH", "Gala", "1b6d"} {
+			if !strings.Contains(section, want) {
+				t.Fatalf("after %d lines, the credit note lacks %q: %s", len(r.Lines), want, section)
+			}
+		}
 	}
 }

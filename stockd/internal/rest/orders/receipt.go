@@ -5,11 +5,14 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 
 	"ticketrush/ledger"
 	"ticketrush/stockd/internal/rest"
+	"ticketrush/stockd/internal/rest/problem"
 	"ticketrush/stockd/order"
+	"ticketrush/stockd/order/steps"
 	"ticketrush/stockd/ticket/paper"
 )
 
@@ -156,10 +159,19 @@ func (s *Server) printReceipt(w http.ResponseWriter, r *http.Request, form strin
 	if err != nil {
 		return err
 	}
-	doc := o.paper(p, s.ProviderTitles)
+	var single *ledger.Invoice
+	created := s.Now()
+	if number := r.URL.Query().Get("document"); number != "" {
+		i := slices.IndexFunc(o.invoices, func(n ledger.Invoice) bool { return strings.EqualFold(invoiceNumber(&n), number) })
+		if i < 0 {
+			return problem.New(problem.NotFound, "The order has no invoice or credit note with this number.")
+		}
+		single, created = &o.invoices[i], o.invoices[i].At
+	}
+	doc := o.paper(p, s.ProviderTitles, single)
 	doc.PDFAt = "/v1/orders/" + rest.PrefixOrder + o.ID.String() + "/receipt.pdf" + p.Format
 	if form == "pdf" {
-		body, err := doc.PDF(s.Now())
+		body, err := doc.PDF(created)
 		return rest.WriteDocument(w, "application/pdf", "receipt.pdf", body, err)
 	}
 	body, err := doc.HTML()
@@ -173,6 +185,9 @@ func paidWith(o *ledger.Order, as rest.PrintOptions, titles map[string]string) s
 			if p.Provider == order.Desk {
 				return as.Text("paid." + order.DeskMethod(&p))
 			}
+			if p.Provider == steps.Free {
+				return as.Text("paid.free")
+			}
 			if key := "paid.with." + p.Provider; paper.Texts[as.Lang][key] != nil { // a generic name, which is translated
 				return as.Text(key)
 			}
@@ -182,8 +197,19 @@ func paidWith(o *ledger.Order, as rest.PrintOptions, titles map[string]string) s
 	return ""
 }
 
-// paper returns the printable form of the receipt.
-func (o receipt) paper(p rest.PrintOptions, titles map[string]string) *paper.Receipt {
+// printedCorrection returns a credit note's reference to the order's invoice.
+func (o receipt) printedCorrection(p rest.PrintOptions) string {
+	for i := range o.invoices {
+		if n := &o.invoices[i]; n.Kind != kindCreditNote {
+			return p.Text("corrects", "number", invoiceNumber(n), "date", p.Lang.Date(o.ev.PrintedTime(n.At, p)))
+		}
+	}
+	return ""
+}
+
+// paper returns the printable form of the receipt. If single is not nil, it has only that document and its lines, and
+// nothing that a later refund changes.
+func (o receipt) paper(p rest.PrintOptions, titles map[string]string, single *ledger.Invoice) *paper.Receipt {
 	ev := o.ev
 	amount := func(minor int64) string { return p.Lang.Money(minor, o.Currency) }
 	doc := &paper.Receipt{Order: rest.OrderNumber(o.ID), Event: ev.Name, Venue: ev.Venue, When: ev.PrintedDate(p),
@@ -191,6 +217,9 @@ func (o receipt) paper(p rest.PrintOptions, titles map[string]string) *paper.Rec
 		State: o.State.String(), Total: amount(o.Total), Paid: paidWith(o.Order, p, titles), Currency: o.Currency}
 	var net, tax, credited int64
 	for _, l := range o.Lines {
+		if single != nil && !hasLine(single, l.Seat) {
+			continue
+		}
 		net, tax = net+l.Face+l.Fee, tax+l.Tax
 		line := paper.ReceiptLine{Place: ev.PrintedSeat(l.Seat).Line(p.Lang),
 			Type: paper.TypeName(p.Lang, rest.NameAt(ev.Types, l.Type)),
@@ -199,19 +228,23 @@ func (o receipt) paper(p rest.PrintOptions, titles map[string]string) *paper.Rec
 		if doc.Goods {
 			line.Type = ""
 		}
-		if state := lineState(l, o.refunds); state != "" {
+		if state := lineState(l, o.refunds); state != "" && single == nil {
 			line.Note = p.Text("line." + state)
 		}
 		doc.Lines = append(doc.Lines, line)
 	}
 	for i := range o.invoices {
 		n := &o.invoices[i]
+		if single != nil && n != single {
+			continue
+		}
 		doc.Seller = cmp.Or(doc.Seller, n.Issuer)
 		one := paper.Document{Title: p.Text("invoice"), Number: invoiceNumber(n),
 			At: p.Lang.Date(ev.PrintedTime(n.At, p)), Issuer: n.Issuer, Net: amount(n.Net),
 			Tax: amount(n.Tax), Total: amount(n.Net + n.Tax), Details: o.printedDetails(n, p)}
 		if n.Kind == kindCreditNote {
 			one.Title, credited = p.Text("credit_note"), credited+n.Net+n.Tax
+			one.Corrects = o.printedCorrection(p)
 			places := make([]string, 0, len(n.Seats))
 			for _, seat := range n.Seats {
 				places = append(places, ev.PrintedSeat(seat).Line(p.Lang))
@@ -221,7 +254,9 @@ func (o receipt) paper(p rest.PrintOptions, titles map[string]string) *paper.Rec
 		doc.Documents = append(doc.Documents, one)
 	}
 	doc.Net, doc.Tax = amount(net), amount(tax)
-	if credited > 0 {
+	if single != nil {
+		doc.Single, doc.Total, doc.Paid = true, amount(net+tax), ""
+	} else if credited > 0 {
 		doc.Back = amount(credited)
 	}
 	return doc
