@@ -151,7 +151,7 @@ var allowed = map[string][]string{
 	"stockd/internal/feed":         {"ledger/db", "stockd/stock"},
 	"stockd/internal/rest/feed":    {"stockd/internal/feed", "stockd/internal/rest", "stockd/internal/rest/problem"},
 	"stockd/internal/rest/finance": {"ledger/finance", "stockd/internal/rest", "stockd/internal/rest/problem"},
-	"stockd/internal/accounting":   {"ledger/finance", "stockd/command/failure"},
+	"stockd/internal/accounting":   {"ledger/finance", "stockd/command/failure", "stockd/table"},
 	"stockd/internal/demosetup":    {"charts", "client/shop", "stockd/demo"},
 	"stockd/internal/eventflags":   {"client/shop", "ledger/money", "stockd/internal/stocklist", "stockd/stock"},
 	"stockd/internal/stocklist":    {"ledger/money", "stockd/chart", "stockd/stock", "stockd/table"},

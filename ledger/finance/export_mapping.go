@@ -2,11 +2,14 @@ package finance
 
 import (
 	"cmp"
+	"context"
 	"crypto/sha256"
+	"database/sql"
 	"encoding/hex"
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"regexp"
 	"slices"
 	"strconv"
@@ -14,8 +17,10 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"github.com/lib/pq"
 	"golang.org/x/text/width"
 
+	"ticketrush/ledger/db"
 	"ticketrush/stockd/stock"
 	"ticketrush/stockd/table"
 )
@@ -43,6 +48,7 @@ var accountMapLayout = table.Layout{Name: "account mapping", LeadingZeros: true,
 type AccountMap struct {
 	targets map[string]string // by account or family
 	names   map[string]string // by target
+	lines   map[string]int    // by account or family
 	sha256  string            // of the file
 }
 
@@ -59,21 +65,26 @@ func ReadAccountMap(src table.Source) (m *AccountMap, warnings []string, err err
 		return nil, nil, fmt.Errorf("the file is larger than %d MB: save only the sheet with the mapping",
 			AccountMapBytesMax>>20)
 	}
-	m = &AccountMap{targets: map[string]string{}, names: map[string]string{}}
-	lines := map[string]int{} // by account
+	m = &AccountMap{targets: map[string]string{}, names: map[string]string{}, lines: map[string]int{}}
+	hasTarget := false
 	limits := table.Limits{Unpacked: 32 << 20, Text: 4 << 20}
 	notes, err := limits.Read(src, []table.Layout{accountMapLayout}, func(row *table.Row) {
+		hasTarget = hasTarget || identifier(row, "target") != ""
 		account, why := parseAccount(identifier(row, "account"))
 		switch {
 		case why != "":
 			row.Fail("account", "%s", why)
-		case lines[account] != 0:
-			row.Fail("account", "is already mapped in line %d: delete one of the rows", lines[account])
+		case m.lines[account] != 0:
+			row.Fail("account", "is already mapped in line %d: delete one of the rows", m.lines[account])
 		default:
-			lines[account] = row.Line()
+			m.lines[account] = row.Line()
 			m.addTarget(row, account)
 		}
 	})
+	if len(m.lines) > 1 && !hasTarget {
+		return nil, nil, errors.New("the column target is empty: enter your account in each row, and delete the rows " +
+			"that you do not need")
+	}
 	if err != nil {
 		return nil, nil, err
 	}
@@ -89,6 +100,43 @@ func ReadAccountMap(src table.Source) (m *AccountMap, warnings []string, err err
 	}
 	m.sha256 = hex.EncodeToString(sum.Sum(nil))
 	return m, warnings, nil
+}
+
+// UnknownAccounts returns a warning for each row of a mapping whose account the ledger does not have, in the order of
+// the lines. It returns none if m is nil, or if the service is restricted to an organiser.
+func (d *Service) UnknownAccounts(ctx context.Context, m *AccountMap) (warnings []string, err error) {
+	if m == nil || d.organiser != "" {
+		return nil, nil
+	}
+	unknown := maps.Clone(m.lines)
+	template, err := ExportOptions{Kind: "accounts", Format: "csv"}.plan()
+	if err != nil {
+		return nil, err
+	}
+	err = d.inTx(ctx, &sql.TxOptions{ReadOnly: true}, func(tx *sql.Tx) error {
+		events, err := db.New(tx).EventStamps(ctx) // the template omits the accounts of events
+		if err != nil {
+			return err
+		}
+		for i := range events {
+			delete(unknown, fmt.Sprint("2400:", events[i].ID))
+			delete(unknown, fmt.Sprint("2410:", events[i].ID))
+		}
+		_, err = template.stream(ctx, tx, []any{pq.Array(accountFamilies)}, func(cells [][]byte) error {
+			delete(unknown, string(cells[0]))
+			return nil
+		})
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+	byLine := func(a, b string) int { return cmp.Compare(unknown[a], unknown[b]) }
+	for _, account := range slices.SortedFunc(maps.Keys(unknown), byLine) {
+		warnings = append(warnings, fmt.Sprintf("line %d: the ledger has no account %s, so the row is not used; check "+
+			"its spelling", unknown[account], account))
+	}
+	return warnings, nil
 }
 
 // addTarget records the target of a row. If several rows name one target differently, the first name applies.

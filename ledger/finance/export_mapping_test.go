@@ -47,6 +47,7 @@ func TestReadAccountMapRejectsRows(t *testing.T) {
 		}
 	}
 	for file, want := range map[string]string{"account,target\n": "no rows", "account\n1200\n": "no column target",
+		"account,target\n1000,\n1100,\n":           "the column target is empty",
 		strings.Repeat("\n", AccountMapBytesMax+1): "larger than 2 MB"} {
 		if _, _, err := ReadAccountMap(strings.NewReader(file)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%.20q: got %v, want %q", file, err, want)

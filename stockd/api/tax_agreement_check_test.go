@@ -272,7 +272,7 @@ func checkAccountingCommands(t *testing.T, c *cluster) {
 	stockd.command(0, []string{"export", "statement", "--organiser", "tax0", "--out", dir}, "statement-tax0.csv: 3 rows")
 	stockd.command(0, []string{"export", "accounts", "--format", "xlsx", "--out", dir})
 	journal := []string{"export", "journal", "--event", "shoes", "--out", dir, "--accounts"}
-	stockd.command(2, append(journal, filepath.Join(dir, "accounts.xlsx")), "line 2", "enter your account for 1000")
+	stockd.command(2, append(journal, filepath.Join(dir, "accounts.xlsx")), "the column target is empty")
 	mapping := filepath.Join(dir, "mapping.csv")
 	if err := os.WriteFile(mapping, []byte("account,target\n1100,1\n1200,1\n2300,2\n2400,3\n"), 0o600); err != nil {
 		t.Fatal(err)

@@ -55,7 +55,7 @@ func (e *exportCommand) Run(ctx context.Context, con console) error {
 			return err
 		}
 	}
-	m, err := finance.New(db).ExportFile(ctx, o, e.Out, e.Force)
+	m, err := e.WriteExport(ctx, finance.New(db), o, e.Out, e.Force, con.err)
 	switch {
 	case errors.Is(err, finance.ErrExport), errors.Is(err, finance.ErrExportExists):
 		return failure.ByMisuse(err)

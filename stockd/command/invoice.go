@@ -18,8 +18,8 @@ import (
 )
 
 type invoiceCommand struct {
-	Make   invoiceMake   `cmd:"" help:"Issue all outstanding invoices and credit notes, in order."`
-	Issuer invoiceIssuer `cmd:"" help:"Set the issuer printed on the documents of an invoice series."`
+	Make   invoiceMake   `cmd:"" help:"Issue all outstanding invoices and credit notes, in order. Needs the database role ledger_checkout."`
+	Issuer invoiceIssuer `cmd:"" help:"Set the issuer printed on the documents of an invoice series. Needs the database role ledger_checkout."`
 }
 
 type invoiceMake struct{ ledgerFlags }
@@ -33,9 +33,13 @@ func (i *invoiceMake) Run(ctx context.Context, con console) error {
 	}
 	made, err := db.InvoicesDue(ctx, true, time.Now())
 	if err := errors.Join(err, db.Close()); err != nil {
-		return err
+		return failure.NeedsRole(err, "ledger_checkout")
 	}
-	fmt.Fprintf(con.out, "made %d documents\n", made)
+	noun := "documents"
+	if made == 1 {
+		noun = "document"
+	}
+	fmt.Fprintf(con.out, "made %d %s\n", made, noun)
 	return nil
 }
 
@@ -64,7 +68,7 @@ func (i *invoiceIssuer) Run(ctx context.Context, con console) error {
 	}
 	return i.with(ctx, func(db *ledger.DB) error {
 		if err := db.InvoiceIssuerSet(ctx, i.Series, issuer); err != nil {
-			return err
+			return failure.NeedsRole(err, "ledger_checkout")
 		}
 		fmt.Fprintf(con.out, "documents of %s from now on are issued by %s\n", i.Series, strings.SplitN(issuer, "\n", 2)[0])
 		events, err := db.Events(ctx)

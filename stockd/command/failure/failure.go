@@ -3,6 +3,7 @@ package failure
 
 import (
 	"errors"
+	"fmt"
 	"io/fs"
 )
 
@@ -42,6 +43,15 @@ func ByFile(err error) error {
 		return ByAbsence(err)
 	}
 	return ByMisuse(err)
+}
+
+// NeedsRole adds the required database role to err if Postgres denied a privilege. It returns other errors unchanged.
+func NeedsRole(err error, role string) error {
+	var coded interface{ SQLState() string }
+	if errors.As(err, &coded) && coded.SQLState() == "42501" {
+		return fmt.Errorf("%w; connect as a database user with the role %s", err, role)
+	}
+	return err
 }
 
 // Told returns an error that carries only an exit code, for a failure that has already been printed.

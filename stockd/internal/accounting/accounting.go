@@ -5,6 +5,7 @@ import (
 	"bytes"
 	"context"
 	"encoding/csv"
+	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -14,6 +15,7 @@ import (
 
 	"ticketrush/ledger/finance"
 	"ticketrush/stockd/command/failure"
+	"ticketrush/stockd/table"
 )
 
 // ExportFlags holds the accounting flags of stockd export.
@@ -40,12 +42,40 @@ func (f ExportFlags) Apply(o *finance.ExportOptions, warnings io.Writer) error {
 	}
 	var notes []string
 	if o.Accounts, notes, err = finance.ReadAccountMap(bytes.NewReader(content)); err != nil {
-		return failure.ByMisuse(fmt.Errorf("%s: %w", f.Accounts, err))
+		return failure.ByMisuse(f.fileError(err))
 	}
-	for _, note := range notes {
-		fmt.Fprintf(warnings, "warning: %s: %s\n", f.Accounts, note)
-	}
+	f.warn(warnings, notes)
 	return nil
+}
+
+// fileError adds the mapping's file name to err, with one line per invalid row.
+func (f ExportFlags) fileError(err error) error {
+	invalid, ok := errors.AsType[*table.Error](err)
+	if !ok || len(invalid.Faults) < 2 {
+		return fmt.Errorf("%s: %w", f.Accounts, err)
+	}
+	var lines strings.Builder
+	for _, fault := range invalid.Faults {
+		lines.WriteString("\n  " + fault.String())
+	}
+	return fmt.Errorf("%s has invalid rows:%s", f.Accounts, lines.String())
+}
+
+func (f ExportFlags) warn(w io.Writer, notes []string) {
+	for _, note := range notes {
+		fmt.Fprintf(w, "warning: %s: %s\n", f.Accounts, note)
+	}
+}
+
+// WriteExport writes an export and its manifest to dir. It first warns about mapped accounts that the ledger lacks.
+func (f ExportFlags) WriteExport(ctx context.Context, service *finance.Service, o finance.ExportOptions, dir string,
+	replace bool, warnings io.Writer) (*finance.Manifest, error) {
+	notes, err := service.UnknownAccounts(ctx, o.Accounts)
+	if err != nil {
+		return nil, err
+	}
+	f.warn(warnings, notes)
+	return service.ExportFile(ctx, o, dir, replace)
 }
 
 // PrintStatements prints the statements of all organisers, as tables or as a JSON array of the export's rows.

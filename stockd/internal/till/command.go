@@ -12,6 +12,8 @@ import (
 	"text/tabwriter"
 	"time"
 
+	"github.com/google/uuid"
+
 	"ticketrush/ledger"
 	"ticketrush/ledger/finance"
 	"ticketrush/stockd/command/failure"
@@ -36,20 +38,30 @@ type Env struct {
 
 // record writes an entry and prints the outcome.
 func (env Env) record(ctx context.Context, write func(Recorder) (Entry, bool, error)) error {
-	return env.WithLedger(ctx, func(db *ledger.DB) error {
-		e, replay, err := write(Recorder{Ledger: db, Now: time.Now(), Actor: env.User})
-		if rejected, ok := errors.AsType[*Error](err); ok && rejected.Cause == Invalid {
-			return failure.ByMisuse(err)
-		} else if err != nil {
-			return err
-		}
-		outcome := "recorded"
-		if replay {
-			outcome = "already recorded"
-		}
-		_, err = fmt.Fprintf(env.Out, "%s: %s, %s, %s\n", outcome, e.ID, e.Method, formatAmount(e.Amount, e.Currency))
+	return env.WithLedger(ctx, func(db *ledger.DB) error { return env.report(write(env.recorder(db))) })
+}
+
+func (env Env) recorder(db *ledger.DB) Recorder {
+	return Recorder{Ledger: db, Now: time.Now(), Actor: env.User}
+}
+
+// report prints the result of a Recorder's method, or returns its error with an exit code.
+func (env Env) report(e Entry, replay bool, err error) error {
+	if rejected, ok := errors.AsType[*Error](err); ok && rejected.Cause == Invalid {
+		return failure.ByMisuse(err)
+	} else if err != nil {
 		return err
-	})
+	}
+	outcome := "recorded"
+	if replay {
+		outcome = "already recorded"
+	}
+	line := fmt.Sprintf("%s: %s, %s, %s", outcome, e.ID, e.Method, formatAmount(e.Amount, e.Currency))
+	if e.Order != "" {
+		line += ", " + e.Order
+	}
+	_, err = fmt.Fprintln(env.Out, line)
+	return err
 }
 
 // print writes doc as JSON, or else its tables with aligned columns.
@@ -110,7 +122,7 @@ func (c *depositCommand) Run(ctx context.Context, env Env) error {
 }
 
 type payCommand struct {
-	Order string `arg:"" help:"The order's ID, as stockd till invoices prints it."`
+	Order string `arg:"" help:"The order's ID or number, the sale's reference, or the invoice number. It must match only one order."`
 	transferArgs
 	Repayment bool `help:"You paid the amount back to the buyer, who had overpaid since a refund."`
 }
@@ -124,7 +136,28 @@ func (c *payCommand) Run(ctx context.Context, env Env) error {
 	if c.Repayment {
 		t.Amount = -t.Amount
 	}
-	return env.record(ctx, func(r Recorder) (Entry, bool, error) { return r.PayInvoice(ctx, c.Order, t) })
+	return env.WithLedger(ctx, func(db *ledger.DB) error {
+		order, err := findOrder(ctx, db, c.Order)
+		if err != nil {
+			return err
+		}
+		return env.report(env.recorder(db).PayInvoice(ctx, order, t))
+	})
+}
+
+// findOrder returns the ID of the only order that the finance page's search finds for text.
+func findOrder(ctx context.Context, db *ledger.DB, text string) (string, error) {
+	if strings.HasPrefix(text, orderPrefix) && parseID(text, orderPrefix) != uuid.Nil {
+		return text, nil
+	}
+	id, err := finance.New(db).Order(ctx, text)
+	switch {
+	case errors.Is(err, finance.ErrNoDetail):
+		return "", fmt.Errorf("no order has the number or reference %q; see stockd till invoices", text)
+	case errors.Is(err, finance.ErrManyOrders):
+		return "", fmt.Errorf("%w; use the order's ID from stockd till invoices", err)
+	}
+	return id.String(), err
 }
 
 type reverseCommand struct {

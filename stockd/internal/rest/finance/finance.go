@@ -84,6 +84,13 @@ func (s *Server) Export(w http.ResponseWriter, r *http.Request) error {
 		if of.Accounts, err = s.readAccountMap(w, r); err != nil {
 			return err
 		}
+		warnings, err := reports.source.UnknownAccounts(r.Context(), of.Accounts)
+		if err != nil {
+			return err
+		}
+		for _, warning := range warnings {
+			rest.Warn(w, warning)
+		}
 	}
 	for name, to := range map[string]*time.Time{"from": &of.From, "to": &of.To} {
 		if text := q.Get(name); text != "" {
