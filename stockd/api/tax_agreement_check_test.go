@@ -112,9 +112,15 @@ func (m *taxModel) check() {
 		return err
 	})
 	m.refund(taxStep{action: "whole refund"})
-	m.onLedger(func(db *ledger.DB) error {
-		_, err := db.InvoicesDue(m.t.Context(), true, time.Now())
-		return err
+	// InvoicesDue skips an order while a background job has locked it.
+	m.until("each order and refund has its document", func() bool {
+		m.onLedger(func(db *ledger.DB) error {
+			_, err := db.InvoicesDue(m.t.Context(), true, time.Now())
+			return err
+		})
+		return m.query(`SELECT count(*) FROM ledger.order_lines l WHERE ledger.order_was_issued(l.order_id)
+			AND NOT EXISTS (SELECT FROM ledger.invoices i
+				WHERE i.order_id = l.order_id AND i.refund IS NOT DISTINCT FROM l.refund)`) == "0"
 	})
 	m.checkLines()
 	m.checkInvoices()
