@@ -323,7 +323,7 @@ func (s *staff) checkReports() {
 	s.expectText(".tile", "3,680 places")
 	s.auditScreens("events")
 	s.press("Summer concert <live>", "Reports")
-	s.expectRow("Report", "Gold|2|0|2|€110.00") // two seats are still held, and two were sold at the box office
+	s.expectRow("Report", "Gold|2|0|2|0|€110.00") // two seats are still held, and two were sold at the box office
 	s.press("Allocation")
 	s.expectRow("Report", "press|300|0|0|300|300|€0.00")
 	s.auditScreens("report")
