@@ -18,7 +18,7 @@ import (
 
 const ledgerSubject = "ledger"
 
-// ledgerState is what the checks of nodes and edges need from the ledger.
+// ledgerState holds the ledger data that the checks of nodes and edges use.
 type ledgerState struct {
 	clock       clockOffset
 	sessions    []db.LiveNodesRow

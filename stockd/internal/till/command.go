@@ -28,7 +28,7 @@ type Commands struct {
 	Reverse  reverseCommand  `cmd:"" help:"Cancel a mistaken deposit or invoice payment."`
 }
 
-// Env is what the commands need from the program.
+// Env holds the dependencies of the till commands.
 type Env struct {
 	WithLedger  func(ctx context.Context, use func(*ledger.DB) error) error
 	ParseAmount func(text, currency string) (int64, error)
