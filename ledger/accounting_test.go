@@ -51,6 +51,7 @@ func TestAccountingExports(t *testing.T) {
 	first := c.clock.UTC().Truncate(24 * time.Hour)
 	second := first.AddDate(0, 0, 1)
 	c.sale(2, 0)
+	c.now = c.now.Add(time.Millisecond) // orders of the same instant are exported by their random IDs
 	refunded, _ := c.sale(1, 0)
 	_, failed, payment, ref, _ := c.order(1)
 	c.take("authorized", ref, "EUR", 5300)
