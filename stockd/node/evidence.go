@@ -17,6 +17,9 @@ import (
 const (
 	evidenceRetry   = 500 * time.Millisecond
 	evidenceTimeout = 5 * time.Minute
+	// evidenceKeep is how long a copy is kept without a halt. By then a node has loaded the same sales again, or has
+	// noticed that the ledger lacks them.
+	evidenceKeep = time.Minute
 )
 
 // evidence is a copy of the pinned and sold seats that the node had in memory when the ledger may have lost commits. It
@@ -29,6 +32,7 @@ type evidence struct {
 	seats     map[evidenceKey]ledger.Evidence
 	version   int  // incremented on each change
 	reportDue bool // whether the seats must be compared with the ledger
+	keepUntil time.Time
 }
 
 type evidenceKey struct {
@@ -53,6 +57,7 @@ func (e *evidence) add(catalog *Catalog, sales []stock.Sale) {
 			e.seats[key] = ledger.Evidence{EventUID: event.ID, Sale: sale}
 		}
 	}
+	e.keepUntil = time.Now().Add(evidenceKeep)
 	e.version++
 }
 
@@ -76,8 +81,8 @@ func (e *evidence) discard() {
 func (n *Node) captureEvidence(core *owner.Core) { n.evidence.add(n.Catalog(), core.Sales()) }
 
 // protectEvidence copies the sales that an input is about to discard from memory. This is needed because a node can
-// lose its session or learn of a new owner before it notices a failover. The next barrier (the check for lost commits
-// after a reconnect) frees the copy.
+// lose its session or a partition before it notices a failover, and the next owner may load the partition from a server
+// that lacks the sales.
 func (n *Node) protectEvidence(in owner.Input) {
 	var dropped []owner.PartEpoch
 	switch in := in.(type) {
@@ -88,7 +93,7 @@ func (n *Node) protectEvidence(in owner.Input) {
 	case owner.Overtaken:
 		dropped = in.Parts
 	case owner.Released:
-		if in.Failed {
+		if !n.stopping.Load() {
 			dropped = in.Parts
 		}
 	}
@@ -100,13 +105,14 @@ func (n *Node) protectEvidence(in owner.Input) {
 }
 
 // runEvidence is the worker that records lost sales in the ledger after a possible loss of commits. It calls
-// reportEvidence whenever it is woken, and retries until the call succeeds.
+// reportEvidence whenever it is woken or the copy is due to be freed, and retries until the call succeeds.
 func (n *Node) runEvidence() {
 	for {
 		select {
 		case <-n.ctx.Done():
 			return
 		case <-n.evidence.wake:
+		case <-time.After(evidenceKeep):
 		}
 		if err := n.reportEvidence(); err != nil && sleep(n.ctx, evidenceRetry) {
 			n.log.Warn("the evidence of lost sales could not be stored; retrying", "error", err)
@@ -116,7 +122,8 @@ func (n *Node) runEvidence() {
 }
 
 // reportEvidence compares the ledger with the sales that were copied from memory after a possible loss of commits, if
-// that comparison is pending, and records the missing ones as evidence. It then frees the copy unless sales are halted.
+// that comparison is pending, and records the missing ones as evidence. Unless sales are halted, it frees a copy that
+// was compared or is older than evidenceKeep.
 func (n *Node) reportEvidence() error {
 	e := &n.evidence
 	e.mu.Lock()
@@ -144,7 +151,7 @@ func (n *Node) reportEvidence() error {
 	defer e.mu.Unlock()
 	if e.version == version {
 		e.reportDue = false
-		if n.LedgerHalt() == nil {
+		if n.LedgerHalt() == nil && (due || time.Now().After(e.keepUntil)) {
 			e.seats = nil
 		}
 	}

@@ -342,6 +342,25 @@ func TestEvidenceSurvivesATakeoverBeforeTheFailoverIsNoticed(t *testing.T) {
 	}
 }
 
+// The node that received some of the partitions is gone, so only their previous owner knows of their sales.
+func TestEvidenceSurvivesAHandover(t *testing.T) {
+	t.Parallel()
+	const sections = 12
+	p := newReplicaPair(t)
+	g := newStableGang(t, p.dsn(), 1)
+	e := g.putOnSale("handed-over", sections, 2, 10)
+	p.lag()
+	var lost []*stock.HoldView
+	for segment := range stock.SegmentNo(sections) {
+		lost = append(lost, g.sellTwo(e, segment+1))
+	}
+	newcomer := g.start("n1", freeport.Addr())
+	g.settle(2)
+	newcomer.kill()
+	noError(t, p.primary.Crash(), p.standby.Promote(t.Context()))
+	wantEvidence(t, p.standby, 1, lost...)
+}
+
 func TestHaltGauge(t *testing.T) {
 	t.Parallel()
 	registry := prometheus.NewRegistry()
