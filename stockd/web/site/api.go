@@ -24,7 +24,7 @@ const (
 	// attemptsMin applies if there are fewer URLs, because one URL may lead to several nodes.
 	attemptsMin = 3
 	logInterval = 10 * time.Second // minimum time between two logged failures
-	responseMax = 1 << 20          // maximum size of an API response, in bytes
+	responseMax = 8 << 20          // maximum size of an API response, in bytes
 
 	retryHeader = "X-Stockd-Retry-After-Ms"
 )

@@ -27,22 +27,22 @@ func TestHTMLIncludesEventDetails(t *testing.T) {
 
 func TestEventCacheRefreshesAfterTTL(t *testing.T) {
 	t.Parallel()
-	s := &shop{cfg: Config{Event: "aurora"}}
-	s.latest.Store(newSnapshot(s.cfg, event{}))
+	s := newShop(Config{Event: "aurora"})
 	for _, c := range []struct {
 		doc  string
 		age  time.Duration // time since the last refresh
 		want string
 	}{
 		{`{"type":"/problems/not-found"}`, eventTTL, "aurora"},
-		{`{"name":"First"}`, -time.Hour, "First"},
+		{`{"name":"First"}`, 0, "First"},
 		{`{"name":"Second"}`, -time.Hour, "First"},
 		{`{"type":"/problems/overloaded"}`, eventTTL, "First"},
 		{`{"name":"Second"}`, eventTTL, "Second"},
 	} {
-		s.cfg.API, s.refreshedAt = stubAPI(t, map[string]string{"/v1/events/aurora": c.doc}, nil), time.Now().Add(-c.age)
+		s.cfg.API = stubAPI(t, map[string]string{"/v1/events/aurora": c.doc}, nil)
+		s.home.loadedAt = time.Now().Add(-c.age)
 		s.api = newAPIClient(s.cfg)
-		if got := s.currentSnapshot(t.Context()).view.Title; got != c.want {
+		if got := s.newView(s.homeEvent(t.Context()), "en").Title; got != c.want {
 			t.Errorf("%+v: the title is %q", c, got)
 		}
 	}

@@ -1,8 +1,10 @@
 package site
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"net/http"
 	"regexp"
 	"strconv"
@@ -10,8 +12,6 @@ import (
 	"time"
 
 	"github.com/google/uuid"
-
-	"ticketrush/stockd/locale"
 )
 
 // plainPage is the data for plain.html, the checkout for browsers without JavaScript. For each submitted form, the
@@ -30,7 +30,8 @@ type plainPage struct {
 	Pay, Total    string // URL and formatted amount for the payment link
 	Order         string // order ID for the ticket links
 	Unpaid        *orderDoc
-	Missing       bool // respond with status 404
+	Status        int    // of an error page; 0 means 200
+	orderEvent    string // ID of the event of the order that the page shows
 }
 
 const (
@@ -43,16 +44,17 @@ var (
 	orderID = regexp.MustCompile(`^ord_[0-9a-f-]{36}$`)
 )
 
-// createHold handles POST /buy/seats by holding the best available seats. On failure it shows the form again with the
+// createHold handles the seat form by holding the best available seats. On failure it shows the form again with the
 // reason.
-func (s *shop) createHold(w http.ResponseWriter, r *http.Request, l locale.Language) plainPage {
+func (s *shop) createHold(w http.ResponseWriter, r *http.Request, v view) plainPage {
+	l := v.Language
 	clearCheckout(w, r)
 	form := parseSeatForm(r)
 	if form.size() == 0 {
 		return plainPage{Heading: "buy.need_ticket", Choose: true, form: form}
 	}
 	page := plainPage{Heading: "plain.held", Hold: &holdDoc{}, Key: uuid.NewString()}
-	problem := s.callAPI(w, r, "/v1/events/"+s.cfg.Event+"/holds", uuid.NewString(), "", form.body(), page.Hold)
+	problem := s.callAPI(w, r, "/v1/events/"+v.Event+"/holds", uuid.NewString(), "", form.body(), page.Hold)
 	if problem != nil {
 		page = plainPage{Heading: "site.failed", Problem: problem.text(l), Choose: true, form: form}
 		if problem.Position > 0 {
@@ -62,8 +64,9 @@ func (s *shop) createHold(w http.ResponseWriter, r *http.Request, l locale.Langu
 	return page
 }
 
-// createOrder handles POST /buy/order by creating the order and starting its payment.
-func (s *shop) createOrder(w http.ResponseWriter, r *http.Request, l locale.Language) plainPage {
+// createOrder handles the buyer's form by creating the order and starting its payment.
+func (s *shop) createOrder(w http.ResponseWriter, r *http.Request, v view) plainPage {
+	l := v.Language
 	var order orderDoc
 	hold := &holdDoc{ID: r.PostFormValue("hold"), Token: r.PostFormValue("token")}
 	if !holdID.MatchString(hold.ID) {
@@ -87,8 +90,22 @@ func (s *shop) createOrder(w http.ResponseWriter, r *http.Request, l locale.Lang
 }
 
 // notFoundPage returns the 404 page.
-func notFoundPage(http.ResponseWriter, *http.Request, locale.Language) plainPage {
-	return plainPage{Heading: "plain.missing", Lead: "plain.missing_lead", Missing: true}
+func notFoundPage() plainPage {
+	return plainPage{Heading: "plain.missing", Lead: "plain.missing_lead", Status: http.StatusNotFound}
+}
+
+// serveError responds with the 404 page for errNotFound, and otherwise asks the visitor to retry.
+func (s *shop) serveError(w http.ResponseWriter, r *http.Request, err error) {
+	page, e := notFoundPage(), noEvent
+	if !errors.Is(err, errNotFound) {
+		page = plainPage{Heading: "site.failed", Lead: "list.unavailable", Status: http.StatusServiceUnavailable}
+		w.Header().Set("Retry-After", "5")
+	}
+	if !s.cfg.AllEvents {
+		e = s.homeEvent(r.Context())
+	}
+	page.view = s.newView(e, pickLanguage(w, r))
+	page.serve(w)
 }
 
 // callAPI calls the API on a visitor's behalf, decodes the response and forwards its cookies. It sends a POST with the
@@ -162,18 +179,24 @@ func visitorHeader(r *http.Request, token string) http.Header {
 
 // plainHandler returns a handler for one step of the checkout without JavaScript. The handler limits the request's
 // size, calls the step function and renders the resulting page.
-func (s *shop) plainHandler(step func(http.ResponseWriter, *http.Request, locale.Language) plainPage) http.Handler {
-	return http.MaxBytesHandler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		l := pickLanguage(w, r)
-		page := step(w, r, l)
-		page.view = s.currentSnapshot(r.Context()).view
-		page.Language = l
-		body := must(render("plain.html", l, page))
-		setPolicies(w.Header(), "no-store")
-		w.Header().Set("Content-Type", contentTypes[".html"])
-		if page.Missing {
-			w.WriteHeader(http.StatusNotFound)
+func (s *shop) plainHandler(step func(http.ResponseWriter, *http.Request, view) plainPage) eventHandler {
+	return func(w http.ResponseWriter, r *http.Request, e *event) {
+		r.Body = http.MaxBytesReader(w, r.Body, formBytesMax)
+		v := s.newView(e, pickLanguage(w, r))
+		page := step(w, r, v)
+		if s.cfg.AllEvents && page.orderEvent != "" {
+			v = s.newView(s.eventOrNone(r.Context(), page.orderEvent), v.Language)
+			page.Choose = page.Choose && v.Event != ""
 		}
-		_, _ = w.Write(body) // fails only if the client disconnected
-	}), formBytesMax)
+		page.view = v
+		page.serve(w)
+	}
+}
+
+func (p plainPage) serve(w http.ResponseWriter) {
+	body := must(render("plain.html", p.Language, p))
+	setPolicies(w.Header(), "no-store")
+	w.Header().Set("Content-Type", contentTypes[".html"])
+	w.WriteHeader(cmp.Or(p.Status, http.StatusOK))
+	_, _ = w.Write(body) // fails only if the client disconnected
 }

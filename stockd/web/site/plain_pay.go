@@ -25,6 +25,7 @@ const (
 type orderDoc struct {
 	ID           string `json:"id"`
 	Token        string `json:"token"`
+	Event        string `json:"event"`
 	State        string `json:"state"`
 	Total        int64  `json:"total"`
 	Currency     string `json:"currency"`
@@ -85,7 +86,7 @@ func (s *shop) readOrder(
 ) (order orderDoc, failed *plainPage) {
 	id := r.URL.Query().Get("order")
 	if !orderID.MatchString(id) {
-		return order, new(notFoundPage(w, r, l))
+		return order, new(notFoundPage())
 	}
 	switch problem := s.callAPI(w, r, "/v1/orders/"+id, "", "", nil, &order); {
 	case problem == nil:
@@ -98,15 +99,15 @@ func (s *shop) readOrder(
 }
 
 // paymentReturn handles GET /paid, where the provider redirects buyers regardless of the payment's outcome.
-func (s *shop) paymentReturn(w http.ResponseWriter, r *http.Request, l locale.Language) plainPage {
+func (s *shop) paymentReturn(w http.ResponseWriter, r *http.Request, v view) plainPage {
 	cancelled := r.URL.Query().Get("payment") == "cancelled"
 	for timeout := time.After(webhookWait); ; {
-		order, failed := s.readOrder(w, r, l)
+		order, failed := s.readOrder(w, r, v.Language)
 		if failed != nil {
 			return *failed
 		}
 		if order.State != "paying" || cancelled {
-			return order.finish(w, r, cancelled)
+			return s.finish(w, r, &order, cancelled).of(&order)
 		}
 		select {
 		case <-time.After(orderPollInterval):
@@ -114,31 +115,38 @@ func (s *shop) paymentReturn(w http.ResponseWriter, r *http.Request, l locale.La
 		case <-timeout:
 		case <-r.Context().Done():
 		}
-		return order.page(false)
+		return order.page(false).of(&order)
 	}
 }
 
 // payOrRelease handles POST /paid. It starts another payment attempt, or cancels the order to release its seats.
-func (s *shop) payOrRelease(w http.ResponseWriter, r *http.Request, l locale.Language) plainPage {
+func (s *shop) payOrRelease(w http.ResponseWriter, r *http.Request, v view) plainPage {
+	l := v.Language
 	order, failed := s.readOrder(w, r, l)
 	switch do := r.PostFormValue("do"); {
 	case failed != nil:
 		return *failed
 	case do == "pay" && order.Payable():
-		return s.startPayment(w, r, l, order)
+		return s.startPayment(w, r, l, order).of(&order)
 	case do == "release" && (order.State == "pending_payment" || order.State == "paying"):
 		body := map[string]bool{"stop_payment": true}
 		if problem := s.callAPI(w, r, "/v1/orders/"+order.ID+"/cancel", uuid.NewString(), "", body, &order); problem != nil {
-			return plainPage{Heading: "site.failed", Problem: problem.text(l), Unpaid: &order}
+			return plainPage{Heading: "site.failed", Problem: problem.text(l), Unpaid: &order}.of(&order)
 		}
 	}
-	return order.finish(w, r, true)
+	return s.finish(w, r, &order, true).of(&order)
+}
+
+// of returns the page with the name and links of the order's event.
+func (p plainPage) of(o *orderDoc) plainPage {
+	p.orderEvent = o.Event
+	return p
 }
 
 // finish returns the order's page and, if the order is paid, frees the buyer's waiting room slot.
-func (o *orderDoc) finish(w http.ResponseWriter, r *http.Request, cancelled bool) plainPage {
+func (s *shop) finish(w http.ResponseWriter, r *http.Request, o *orderDoc, cancelled bool) plainPage {
 	if o.State == "paid" || o.State == "issued" {
-		completeCheckout(w, r, o.ID)
+		s.completeCheckout(w, r, o)
 	}
 	return o.page(cancelled)
 }

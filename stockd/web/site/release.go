@@ -9,13 +9,19 @@ const checkoutCookie = "checkout"
 
 // releaseSlot sets a response header that makes the edge free the visitor's waiting room slot. The edge ignores the
 // header if the request has no pass. The visitor keeps their place in the queue, and with it their purchase limit.
-func releaseSlot(w http.ResponseWriter) { w.Header().Set("Wr-Command", "release") }
+// If the shop is behind several rooms, the room parameter selects one.
+func releaseSlot(w http.ResponseWriter, room string) {
+	w.Header().Set("Wr-Command", "release")
+	if room != "" {
+		w.Header().Set("Wr-Room", room)
+	}
+}
 
-// releaseHandler handles POST /release, which the tickets page calls to free the visitor's waiting room slot. It
-// rejects cross-origin requests (CSRF), because browsers send the pass cookie with those too.
+// releaseHandler handles POST /release?room=, which the tickets page calls to free the visitor's waiting room slot.
+// It rejects cross-origin requests (CSRF), because browsers send the pass cookie with those too.
 func releaseHandler() http.Handler {
-	return http.NewCrossOriginProtection().Handler(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-		releaseSlot(w)
+	return http.NewCrossOriginProtection().Handler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		releaseSlot(w, r.URL.Query().Get("room"))
 		w.WriteHeader(http.StatusNoContent)
 	}))
 }
@@ -28,10 +34,15 @@ func beginCheckout(w http.ResponseWriter, order string) {
 
 // completeCheckout frees the visitor's waiting room slot if the paid order is the one that beginCheckout recorded. It
 // does so only once per checkout.
-func completeCheckout(w http.ResponseWriter, r *http.Request, order string) {
-	if c, err := r.Cookie(checkoutCookie); err == nil && c.Value == order {
-		releaseSlot(w)
-		clearCheckout(w, r)
+func (s *shop) completeCheckout(w http.ResponseWriter, r *http.Request, o *orderDoc) {
+	if c, err := r.Cookie(checkoutCookie); err != nil || c.Value != o.ID {
+		return
+	}
+	clearCheckout(w, r)
+	if !s.cfg.AllEvents {
+		releaseSlot(w, "")
+	} else if room := s.eventOrNone(r.Context(), o.Event).Room; room != "" {
+		releaseSlot(w, room)
 	}
 }
 

@@ -5,9 +5,9 @@ import (
 	"embed"
 	"log/slog"
 	"net/http"
-	"sync"
-	"sync/atomic"
-	"time"
+
+	lru "github.com/hashicorp/golang-lru/v2"
+	"golang.org/x/sync/singleflight"
 
 	"ticketrush/stockd/locale"
 )
@@ -19,9 +19,11 @@ var static embed.FS
 type Config struct {
 	// Room is the name of the waiting room that protects /buy/, or empty if there is none.
 	Room string
-	// Event is the slug or ID of the event on sale.
+	// Event is the slug or ID of the event on sale at / and /buy/. It is optional with AllEvents.
 	Event string
-	// Title is shown until the event is loaded. Default: Event.
+	// AllEvents serves every public event under /events, and lists them. It requires API.
+	AllEvents bool
+	// Title is shown until the event is loaded. Default: Event. With AllEvents, it also heads the list.
 	Title string
 	// Account is a same-origin URL on the organiser's site that returns the signed-in visitor's account token (a JWT). If
 	// it is empty, accounts are disabled. SignIn is the URL of the sign-in page; the shop appends its own URL as ?return=.
@@ -36,99 +38,104 @@ type Config struct {
 	Log *slog.Logger
 }
 
-// page pairs a template with the translations that its script needs.
-type page struct {
-	template string
-	texts    func() locale.Catalog
-}
-
-var ticketTexts = loadTexts("tickets")
-
-// pages maps route patterns to pages.
-var pages = map[string]page{
-	"/{$}":         {"index.html", loadTexts("landing", "code")},
-	"/buy/{$}":     {"buy.html", loadTexts("buy", "code")},
-	"/tickets":     {"tickets.html", ticketTexts},
-	"/buy/tickets": {"tickets.html", ticketTexts},
-	"/o/{$}":       {"o.html", ticketTexts},
-	"/t/{$}":       {"t.html", ticketTexts},
-}
-
-// view is the data passed to a page's template.
-type view struct {
-	Config
-	About    event
-	Language locale.Language
-	Texts    map[string]locale.Text
-}
-
-// snapshot caches the pages for one version of the event, by template and language. Each is rendered on first use.
-type snapshot struct {
-	view  view
-	pages map[string]map[locale.Language]func() *file
-}
-
-func newSnapshot(cfg Config, e event) *snapshot {
-	cfg.Title = cmp.Or(e.Name, cfg.Title, cfg.Event)
-	s := &snapshot{view{Config: cfg, About: e}, map[string]map[locale.Language]func() *file{}}
-	for _, p := range pages {
-		s.pages[p.template] = map[locale.Language]func() *file{}
-		for _, l := range locale.All {
-			s.pages[p.template][l] = sync.OnceValue(func() *file {
-				return newFile(p.template, must(render(p.template, l, view{cfg, e, l, p.texts()[l]})))
-			})
-		}
-	}
-	return s
-}
-
 type shop struct {
-	cfg    Config
-	api    *apiClient
-	latest atomic.Pointer[snapshot]
+	cfg Config
+	api *apiClient
 
-	refreshMu   sync.Mutex
-	refreshedAt time.Time // time of the last attempt to fetch the event
+	home       cached[event]
+	events     *lru.Cache[string, *cached[event]] // by slug or ID
+	firstLoads singleflight.Group
+	lookups    lookupLimiter
+	list       cached[[]event]
+	listPages  [listPagesMax]cached[listPage]
+	rendered   *lru.Cache[pageKey, func() *file]
 }
 
 // goodsMessage replaces the pages if the operator has configured the storefront for a sale of goods.
 const goodsMessage = "This storefront sells tickets, but its event is a sale of goods. Sell goods through your own " +
 	"shop; see docs/own-shop/goods.md."
 
+func newShop(cfg Config) *shop {
+	cfg.Provider = cmp.Or(cfg.Provider, "sandbox")
+	cfg.AllEvents = cfg.AllEvents && cfg.API != ""
+	s := &shop{cfg: cfg, api: newAPIClient(cfg), events: must(lru.New[string, *cached[event]](eventsMax)),
+		rendered: must(lru.New[pageKey, func() *file](renderedMax))}
+	s.home.value.Store(&event{})
+	if cfg.Event == "" {
+		s.home.value.Store(noEvent)
+	}
+	return s
+}
+
 // Handler returns the storefront's HTTP handler. It panics if an embedded file is invalid, which the tests rule out.
 func Handler(cfg Config) http.Handler {
-	cfg.Provider = cmp.Or(cfg.Provider, "sandbox")
-	s := &shop{cfg: cfg, api: newAPIClient(cfg)}
-	s.latest.Store(newSnapshot(cfg, event{}))
-	mux := http.NewServeMux()
-	for route, p := range pages {
-		s.latest.Load().pages[p.template][locale.English]() // build the bundles before the first request
-		mux.HandleFunc("GET "+route, func(w http.ResponseWriter, r *http.Request) {
-			if p.template == "buy.html" {
-				clearCheckout(w, r) // the visitor is shopping again
-			}
-			current := s.currentSnapshot(r.Context())
-			if current.view.About.Goods {
-				w.Header().Set("Cache-Control", "no-store")
-				http.Error(w, goodsMessage, http.StatusNotFound)
-				return
-			}
-			current.pages[p.template][pickLanguage(w, r)]().serve(w, r, "no-cache")
-		})
+	s := newShop(cfg)
+	for _, p := range []page{landingPage, buyPage, ticketsPage, linkPage, transferPage} {
+		p.render(s.newView(noEvent, locale.English)) // build the bundles before the first request
 	}
-	if cfg.API != "" {
-		mux.Handle("POST /buy/seats", s.plainHandler(s.createHold))
-		mux.Handle("POST /buy/order", s.plainHandler(s.createOrder))
-		mux.Handle("GET /paid", s.plainHandler(s.paymentReturn))
-		mux.Handle("POST /paid", s.plainHandler(s.payOrRelease))
+	return s.routes()
+}
+
+func (s *shop) routes() http.Handler {
+	mux := http.NewServeMux()
+	if s.cfg.AllEvents {
+		s.addEventRoutes(mux)
+	}
+	if s.cfg.AllEvents && s.cfg.Event == "" {
+		mux.HandleFunc("GET /{$}", s.serveList)
+		mux.Handle("GET /buy/{$}", http.RedirectHandler("/", http.StatusFound))
+	} else {
+		mux.Handle("GET /{$}", s.withHomeEvent(s.pageHandler(landingPage)))
+		s.addCheckoutRoutes(mux, "/buy/", s.withHomeEvent)
+	}
+	for route, p := range map[string]page{
+		"/tickets": ticketsPage, "/buy/tickets": ticketsPage, "/o/{$}": linkPage, "/t/{$}": transferPage,
+	} {
+		mux.Handle("GET "+route, s.withQueryEvent(s.pageHandler(p)))
+	}
+	if s.cfg.API != "" {
+		mux.Handle("GET /paid", s.withHomeEvent(s.plainHandler(s.paymentReturn)))
+		mux.Handle("POST /paid", s.withHomeEvent(s.plainHandler(s.payOrRelease)))
 	}
 	mux.Handle("POST /release", releaseHandler())
 	mux.HandleFunc("GET /buy", func(w http.ResponseWriter, r *http.Request) {
 		http.Redirect(w, r, r.URL.JoinPath("/").RequestURI(), http.StatusPermanentRedirect)
 	})
 	mux.HandleFunc("GET /assets/{name...}", serveAsset)
-	mux.Handle("GET /", s.plainHandler(notFoundPage))
+	mux.HandleFunc("GET /", func(w http.ResponseWriter, r *http.Request) { s.serveError(w, r, errNotFound) })
 	return mux
+}
+
+// eventHandler handles a request that concerns one event.
+type eventHandler func(http.ResponseWriter, *http.Request, *event)
+
+// addCheckoutRoutes registers the checkout under a path that ends with a slash. The function withEvent finds its event.
+func (s *shop) addCheckoutRoutes(mux *http.ServeMux, path string, withEvent func(eventHandler) http.Handler) {
+	mux.Handle("GET "+path+"{$}", withEvent(func(w http.ResponseWriter, r *http.Request, e *event) {
+		clearCheckout(w, r) // the visitor is shopping again
+		s.servePage(w, r, buyPage, e, nil)
+	}))
+	if s.cfg.API != "" {
+		mux.Handle("POST "+path+"seats", withEvent(s.plainHandler(s.createHold)))
+		mux.Handle("POST "+path+"order", withEvent(s.plainHandler(s.createOrder)))
+	}
+}
+
+func (s *shop) pageHandler(p page) eventHandler {
+	return func(w http.ResponseWriter, r *http.Request, e *event) { s.servePage(w, r, p, e, nil) }
+}
+
+// withHomeEvent calls next with the event of Config.Event, or with noEvent.
+func (s *shop) withHomeEvent(next eventHandler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		e := s.homeEvent(r.Context())
+		if e.Goods {
+			w.Header().Set("Cache-Control", "no-store")
+			http.Error(w, goodsMessage, http.StatusNotFound)
+			return
+		}
+		next(w, r, e)
+	})
 }
 
 // must returns value, or panics if err is not nil. Use it only for errors caused by invalid embedded files.

@@ -2,6 +2,7 @@
 // Importing this module checks the code first, so that all later calls have it.
 import {always, get, post} from './api.js';
 import {$} from './dom.js';
+import {buyPath} from './paths.js';
 import {locale, t} from './text.js';
 import {explain, list, money, typeName} from './words.js';
 
@@ -51,7 +52,7 @@ async function skipLine(click) {
   click.preventDefault();
   try {
     const {body} = await post(`/v1/events/${event}/code/place`);
-    location.assign(`/buy/#place=${body.access_code}`);
+    location.assign(`${buyPath()}#place=${body.access_code}`);
   } catch (problem) {
     say(explain(problem));
     if (problem.kind === 'code-refused') $('buy').removeEventListener('click', skipLine);

@@ -1,7 +1,9 @@
 // Common parts of the pages for orders and tickets: the heading, the buttons, and a line for results.
+import {adoptEvent} from './adopt.js';
 import {get, Problem} from './api.js';
 import {$, make} from './dom.js';
 import {showName} from './name.js';
+import {allEvents, eventPath} from './paths.js';
 import {t} from './text.js';
 import {explain} from './words.js';
 
@@ -71,7 +73,10 @@ export function buttons(list, minor = []) {
   $('minor').replaceChildren(...minor.map((one) => button(...one, 'minor')));
 }
 
-export const toEvent = [t('site.to_event'), '/'];
+const linkToEvent = () => [t(allEvents && !document.body.dataset.event ? 'events.all' : 'site.to_event'), eventPath()];
+
+/** The link to the page's event. `eventOf` updates it. */
+export const toEvent = linkToEvent();
 
 let wakeUp = null;
 let missed = false;
@@ -127,9 +132,12 @@ let named = false; // the page shows the name of a ticket's event, which the sho
  * event, the page reports the error and drops the name of the shop's event.
  */
 export async function eventOf(id) {
+  if (!id && !document.body.dataset.event) return {};
   try {
     const {body} = await get(`/v1/events/${id ?? document.body.dataset.event}`);
     if (id || !named) showName(body.name);
+    if (id) adoptEvent(body);
+    Object.assign(toEvent, linkToEvent());
     return body;
   } catch (problem) {
     if (id) {

@@ -1,5 +1,6 @@
 // Renews the visitor's pass while they use the page, and warns before their turn ends.
 import {notice} from './notice.js';
+import {buyPath} from './paths.js';
 import {t} from './text.js';
 import {explain} from './words.js';
 
@@ -76,5 +77,5 @@ class Turn {
 
 /** Goes back to the room, which admits the visitor again or gives them a place. */
 export function backToLine() {
-  location.assign('/buy/');
+  location.assign(buyPath());
 }

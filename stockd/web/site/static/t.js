@@ -13,7 +13,7 @@ import {day, explain} from './words.js';
 // Messengers make long dashes of short ones, and Japanese keyboards type wide letters.
 const plain = (code) => code.normalize('NFKC').replace(/[\s\p{Dash}\p{Cf}ー]/gu, '').toUpperCase();
 
-const decline = [t('accept.decline'), '/'];
+const decline = () => [t('accept.decline'), toEvent[1]];
 const refusals = {
   'offer-accepted': ['accept.used', 'accept.used_lead'],
   'offer-over': ['accept.over', 'accept.over_lead'],
@@ -67,13 +67,13 @@ async function look(text) {
   say(t('accept.title'), sentences(lead, offered.names === 'required' && t('accept.name')));
   const account = offered.needs_account ? await accountHeader() : {};
   if (offered.needs_account && !account['X-Account-Token']) return signIn();
-  return buttons([[t('accept.accept'), () => take(code)], decline]);
+  return buttons([[t('accept.accept'), () => take(code)], decline()]);
 }
 
 /** Moves a ticket from one account to another. */
 function signIn() {
   say(t('accept.title'), t('accept.account'));
-  buttons([signInAt() && [t('accept.sign_in'), signInAt()], decline]);
+  buttons([signInAt() && [t('accept.sign_in'), signInAt()], decline()]);
 }
 
 /** Accepts the ticket, always with the same key. `refused` means that somebody has accepted it, perhaps from here. */

@@ -27,7 +27,8 @@ Date.now = () => now;
 globalThis.setTimeout = (act, wait) => timers.push({at: now + wait, act}) && timers.at(-1);
 globalThis.clearTimeout = (timer) => { if (timer) timer.act = () => {}; };
 globalThis.addEventListener = () => {};
-globalThis.document = {hidden: false, documentElement: {lang: 'en'}, getElementById: (id) => boxes[id], createElement: () => new Element()};
+globalThis.document = {hidden: false, documentElement: {lang: 'en'}, getElementById: (id) => boxes[id], createElement: () => new Element(),
+  querySelector: () => null};
 globalThis.fetch = async (_, {body}) => {
   asked.push(body);
   const answer = answers.shift() ?? {};
