@@ -2,6 +2,7 @@
 // it. The server decides when it ends.
 import {accountHeader} from './account.js';
 import {del, get, needCookies, newKey, patch, post} from './api.js';
+import {allEvents} from './paths.js';
 
 const storeKey = (event) => `hold_of_${event}`;
 
@@ -70,7 +71,7 @@ export function releaseSlot(order) {
   const {event, room} = document.body.dataset;
   if (!room || order.hold !== remembered(event)) return;
   remember(event, null);
-  post('/release').catch(() => {}); // the pass then expires by itself
+  post(allEvents ? `/release?room=${room}` : '/release').catch(() => {}); // the pass then expires by itself
 }
 
 /** Forgets a hold that has ended. */

@@ -8,6 +8,7 @@ import {copied, linkField} from './link.js';
 import {focusOn, showTickets} from './list.js';
 import {SeatOffer} from './offer.js';
 import {buttons, eventOf, nap, note, readAgain, say, toEvent, wake} from './page.js';
+import {buyPath} from './paths.js';
 import {itemText, placeText} from './place.js';
 import {sentences, t} from './text.js';
 import {download} from './ticket.js';
@@ -31,7 +32,7 @@ export const states = {
 const mailStates = {queued: 'mail.queued', sent: 'mail.sent', failed: 'mail.failed'};
 const hasTickets = ['issued', 'refunding', 'refunded', 'disputed'];
 const settling = ['paying', 'paid', 'stuck'];
-const toShop = [t('order.other_seats'), '/buy/'];
+const toShop = () => [t('order.other_seats'), buyPath()];
 
 export const offerPatience = 5000; // milliseconds between checks for an accepted offer
 const latePatience = 15000; // milliseconds between checks for a late payment
@@ -132,7 +133,7 @@ export class OrderPage {
     if (order.state === 'paying') showPaying(order);
     else {
       say(...wordsOf(order.state), {busy: !over});
-      buttons([over && toShop]);
+      buttons([over && toShop()]);
     }
     return !over ? moving : order.payments?.length ? latePatience : Infinity;
   }
@@ -148,7 +149,7 @@ export class OrderPage {
     const live = order.lines.some((line) => !line.state);
     say(...headline(order, live, valid));
     const receipt = [t('order.receipt'), download(`${this.#path}/receipt.pdf`)];
-    if (!valid.length) return buttons([live ? toEvent : toShop, receipt]);
+    if (!valid.length) return buttons([live ? toEvent : toShop(), receipt]);
     return buttons([
       [t('ticket.save'), download(`${this.#path}/tickets.pdf`)],
       [t('ticket.calendar'), download(`${this.#path}/calendar.ics`)],

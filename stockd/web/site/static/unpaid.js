@@ -2,6 +2,7 @@
 import {cancel, pay} from './checkout.js';
 import {take} from './hold.js';
 import {buttons, fail, say, wake} from './page.js';
+import {buyPath} from './paths.js';
 import {sentences, t} from './text.js';
 import {time} from './words.js';
 
@@ -49,7 +50,7 @@ export function showPaying(order) {
 }
 
 const waysOut = (order) => [
-  [t('order.other_seats'), async () => { if (await release(order)) location.assign('/buy/'); }],
+  [t('order.other_seats'), async () => { if (await release(order)) location.assign(buyPath()); }],
   [t('order.release'), () => release(order)],
 ];
 
@@ -65,5 +66,5 @@ async function bookAgain(order) {
   if (!await release(order)) return;
   const items = order.lines.map(({seat, area, type}) => (seat ? {seat, type} : {area, type}));
   await take(document.body.dataset.event, {items, on_conflict: 'fail'}).catch(() => {}); // the shop shows what is free
-  location.assign('/buy/');
+  location.assign(buyPath());
 }
