@@ -76,7 +76,6 @@ func (b *bench) deploy(ctx context.Context, list []adversary) error {
 		NodeSettings: func(int) map[string]string {
 			return map[string]string{
 				"account_keys_file": strconv.Quote(filepath.Join(b.dir, accountKeys)),
-				"payment_deadline":  "", // the default, which is longer than the demo's
 			}
 		},
 		Ports: demo.Ports{

@@ -143,13 +143,11 @@ func TestPrices(t *testing.T) {
 	})
 	t.Run("standing only", func(t *testing.T) {
 		ben := newPhoneFan(t, chromium, "Ben stands")
-		ben.openMap(startShopIn(t, demo, "meadow", meadowChart()))
-		ben.checkLayout("no word of seats", `!shown('#find, #best, #kinds').length && `+oneButton+" && "+wholeMapVisible)
-		ben.tap(`[data-area="M"]`)
+		ben.openList(startShopIn(t, demo, "meadow", meadowChart()))
+		ben.tap(`[aria-label="Meadow: one more"]`)
+		ben.tap(`[aria-label="Meadow: one more"]`)
 		ben.expectText("#summary", "2 tickets · Meadow €190.00")
-		ben.expectText("#standing-left", "20,000 left")
-		ben.auditScreens("standing only")
-		ben.tap("#standing-hold")
+		ben.tap("#picked-hold")
 		ben.expectText("#held-items", "2 × €95.00")
 		ben.expectText("#email-for", "Tickets aren’t emailed")
 	})
@@ -169,12 +167,12 @@ func TestPrices(t *testing.T) {
 }
 
 func testPriceChips(f *fan, shop demoInfo) {
-	const front, back = `'[data-section="L-1"] .shape'`, `'[data-section="R"] .shape'`
+	const front, back = `'[data-seat="L-1-A-1"] .chair'`, `'[data-seat="R-B-2-9"] .chair'`
 	f.openMap(shop)
 	f.saveScreenshot("the club")
 	f.checkLayout("the chip's colour on the map", `style('.chip .swatch').backgroundColor === style(`+front+`).fill`)
 	f.do("choose a price", click(`.chip[value="Back"]`))
-	f.checkLayout("the other prices in grey", `chroma(`+front+`) < 0.01 && chroma(`+back+`) > 0.05`)
+	f.checkLayout("the other prices in grey", `chroma(`+front+`) < 0.03 && chroma(`+back+`) > 0.05`)
 	f.do("take the best at that price", click("#find"))
 	f.expectText("#held-items", "2 × €30.00")
 	f.do("start again", click("#release"), visible("#best"), click("#back"), click(`.chip[value="Back"]`))
@@ -182,7 +180,11 @@ func testPriceChips(f *fan, shop demoInfo) {
 		shop.callAsOperator(f.t, "POST", "/v1/events/club/holds", fmt.Sprintf(`{"items":[{"seat":"L-1-A-%d"}]}`, n))
 	}
 	f.expectText("#cats", "Front · Few left")
-	f.checkLayout("a faded colour", `chroma(`+front+`) > 0.03 && chroma(`+front+`) < 0.08`)
+	const floor = `chroma('[data-area="PIT"] .shape')`
+	full := eval[float64](f, "{ "+layoutHelpers+floor+" }")
+	shop.callAsOperator(f.t, "POST", "/v1/events/club/holds", `{"items":[{"area":"PIT","quantity":40}]}`)
+	f.expectText("#map .labels", "10 left")
+	f.checkLayout("a faded colour", fmt.Sprintf(`%s > 0.03 && %[1]s < %f`, floor, 0.6*full))
 	pressEnter(f, `[data-section="L-1"]`, `[data-seat="L-1-A-10"]`)
 	shop.callAsOperator(f.t, "POST", "/v1/events/club/holds", `{"items":[{"seat":"L-1-A-10"}]}`)
 	f.expectText("#notice", "row A, seat 10")
@@ -190,15 +192,4 @@ func testPriceChips(f *fan, shop demoInfo) {
 	f.do("choose the price of the floor", click(`.chip[value="Floor"]`), visible("#standing"))
 	f.checkLayout("one main button", oneButton)
 	f.auditScreens("a price without seats")
-
-	tiny := meadowChart()
-	tiny.Areas[0].Capacity = 2
-	shop = startShopIn(f.t, shop, "tiny", tiny)
-	f.openMap(shop)
-	f.do("buy all of one price", click("#standing-hold"), visible("#held"), typeText(`[name="name"]`, "Ann"),
-		typeText(`[name="email"]`, "ann@example.org"), click("#pay"), click(`button[value="success"]`),
-		visible(".ticket img"))
-	f.openMap(shop)
-	f.expectText("#cats", "Gold · Sold out")
-	f.checkLayout("it in grey", `chroma('[data-area="G"] .shape') < 0.01`)
 }

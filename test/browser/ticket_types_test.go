@@ -31,17 +31,18 @@ func TestTicketTypes(t *testing.T) {
 }
 
 func testPriceChange(t *testing.T, shop demoInfo, finn *fan) {
-	finn.do("choose standing", chromedp.Navigate(shop.Site+"/buy/"), click("#kind-standing"), visible("#standing"))
+	finn.do("choose standing", chromedp.Navigate(shop.Site+"/buy/"), visible("#standing"),
+		increment("#standing", "Dance floor · adult"), increment("#standing", "Dance floor · adult"))
 	finn.expectText("#bar-total", "€30.00")
 	shop.callAsOperator(t, "PATCH", "/v1/events/club", `{"prices":[{"category":"Floor","type":"adult","face":2100}]}`, "*")
-	finn.do("hold", click("#standing-hold"), visible("#held"))
+	finn.do("hold", click("#picked-hold"), visible("#held"))
 	finn.expectText("#held-note", "The price has changed from €30.00 to €42.00.")
 	finn.expectText(`.chip[value="Floor"]`, "€21.00")
 	finn.auditScreens("a changed price")
 	finn.do("release", click("#release"), visible("#standing"))
-	finn.expectText("#standing-party", "€21.00")
+	finn.expectText("#areas", "€21.00")
 	finn.expectText("#bar-total", "€42.00")
-	finn.do("hold again", click("#standing-hold"), visible("#held"))
+	finn.do("hold again", click("#picked-hold"), visible("#held"))
 	finn.until("see no notice", `document.querySelector('#held-note').hidden`)
 }
 
@@ -93,12 +94,12 @@ func testBestAvailableTypes(t *testing.T, shop demoInfo, ada *fan) {
 }
 
 func testAreaTypes(t *testing.T, shop demoInfo, ben *fan) {
-	ben.do("open the shop", chromedp.Navigate(shop.Site+"/buy/"), click("#kind-standing"), visible("#standing"))
-	if kinds := texts(ben, "#standing-party .row"); len(kinds) != 2 {
+	ben.do("open the shop", chromedp.Navigate(shop.Site+"/buy/"), visible("#standing"))
+	if kinds := texts(ben, "#areas .row"); len(kinds) != 2 {
 		t.Errorf("the floor is sold to %q", kinds)
 	}
-	ben.do("stand with one child", decrement("#standing", "adult"), increment("#standing", "child"),
-		click("#standing-hold"), visible("#held"))
+	ben.do("stand with one child", increment("#standing", "Dance floor · adult"),
+		increment("#standing", "Dance floor · child"), click("#picked-hold"), visible("#held"))
 	if items := texts(ben, "#held-items li"); len(items) != 2 ||
 		eval[string](ben, `document.querySelector('#held-total').textContent`) != "€20.00" {
 		t.Errorf("they have %q", items)

@@ -137,7 +137,7 @@ func (f *fan) payAfterDecline() {
 	f.checkPage("the bank")
 	f.do("decline", click(`button[value="decline"]`))
 	f.expectText("#heading", "The bank declined the payment")
-	f.expectText("#lead", "still held until")
+	f.expectText("#lead", "still held")
 	f.checkPage("a declined payment")
 	f.do("try again", click("#buttons button"), visible("button.pay"))
 	bank := eval[string](f, `location.href`)

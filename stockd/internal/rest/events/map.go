@@ -49,6 +49,7 @@ type mapPrice struct {
 	Category int16 `json:"category"`
 	Type     int16 `json:"type"`
 	rest.PriceDoc
+	stock.ListPrice
 }
 
 type mapSection struct {
@@ -154,7 +155,7 @@ func newMapDoc(ev *rest.Event) mapDoc {
 	for _, t := range ev.Tiers {
 		typ := int16(slices.Index(types, ev.Types[t.Type]))
 		doc.Prices = append(doc.Prices,
-			mapPrice{t.Category, typ, rest.PriceDoc{Face: t.Face, Fee: t.Fee, Tax: t.Tax, Currency: ev.Currency}})
+			mapPrice{t.Category, typ, rest.PriceDoc{Face: t.Face, Fee: t.Fee, Tax: t.Tax, Currency: ev.Currency}, t.List})
 	}
 	for seg := range ev.PrimarySegments() {
 		doc.add(ev, seg)

@@ -159,7 +159,7 @@ func (s *Server) ShowOffer(w http.ResponseWriter, r *http.Request) error {
 	}
 	offer, _, err := s.FindOffer(r.Context(), code)
 	if err != nil {
-		return problem.NameNotFound(err, "offer; check the code")
+		return s.offerProblem(err, &offer)
 	}
 	seat := offer.Seat
 	ev, ok := s.EventByNumber(offer.Event)
@@ -181,6 +181,17 @@ func (s *Server) ShowOffer(w http.ResponseWriter, r *http.Request) error {
 	}
 	s.SetTokenCookie(w, r, rest.OfferCookie, code, s.Now().Add(rest.OfferCookieFor))
 	return rest.WriteJSON(w, http.StatusOK, doc)
+}
+
+// offerProblem converts the error of an offer's lookup. It reports if the event was cancelled, because the recipient
+// cannot learn the event from a rejected offer.
+func (s *Server) offerProblem(err error, offer *ledger.TicketOffer) error {
+	if _, rejected := errors.AsType[*order.TicketRefused](err); rejected {
+		if ev, ok := s.EventByNumber(offer.Event); ok && !ev.CancelledAt.IsZero() {
+			return problem.From(err).With("cancelled_at", rest.FormatTime(ev.CancelledAt))
+		}
+	}
+	return problem.NameNotFound(err, "offer; check the code")
 }
 
 // AcceptTicket handles POST /v1/ticket-transfers. It accepts a ticket offer. If accounts are configured, the recipient

@@ -6,7 +6,7 @@ import {take} from './hold.js';
 import {waitingText} from './words.js';
 
 /** Problems that mean "not yet". All others need the visitor. */
-const notYet = ['all-held', 'not-together', 'overloaded', 'segment-moving', 'ledger-unavailable', 'ledger-halted', 'limit-busy', 'rate-limited', 'offline'];
+const notYet = ['all-held', 'sold-out', 'not-together', 'overloaded', 'segment-moving', 'ledger-unavailable', 'ledger-halted', 'limit-busy', 'rate-limited', 'offline'];
 
 const nextAsk = 5; // seconds, when the API does not say
 
@@ -22,6 +22,8 @@ export class Again {
       $('panel').focus({preventScroll: true});
     });
   }
+
+  get active() { return Boolean(this.#wish); }
 
   /** Starts after the API has refused this wish. */
   start(wish, refusal) {

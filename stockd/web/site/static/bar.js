@@ -11,8 +11,7 @@ export function showBar(mode, what, total) {
   $('bar-total').textContent = total;
   $('find').classList.toggle('primary', mode === 'best');
   $('find').classList.toggle('quiet', mode !== 'best');
-  $('picked-hold').hidden = mode !== 'picked';
-  $('standing-hold').hidden = mode !== 'standing';
+  $('picked-hold').hidden = mode === 'best';
 }
 
 let turnTimer = 0;

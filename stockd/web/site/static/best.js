@@ -12,7 +12,7 @@ export class Best {
     this.seated = house.categories.filter((c) => house.sold.has(c.index) && this.#zonesOf(c).length);
     const types = house.types.filter((type) => house.lowest(type, this.seated) < Infinity);
     const price = (type) => t('buy.from', {price: house.money(house.lowest(type, this.seated))});
-    this.party = new Party($('party'), types, {price, most: shop.limit, changed});
+    this.party = new Party($('party'), types, {price, most: shop.most(), mayAdd: shop.mayAdd, changed});
     $('spaces').hidden = !house.hasSpaces;
   }
 
@@ -30,6 +30,9 @@ export class Best {
     return this.house.range(left.map((c) => this.party.cost(this.house, c.index)));
   }
 
+  /** Whether the party fits some categories, but none of them has a free seat. */
+  get mustWait() { return this.#fitting.length > 0 && !this.total; }
+
   /** Says where the search will look. */
   draw() {
     const {filtered} = this;
@@ -39,7 +42,8 @@ export class Best {
       return without.length ? t('buy.lacks', {type: typeName(type.name), names: names(without)}) : [];
     });
     const some = filtered.length && filtered.length < this.seated.length;
-    const where = some ? t('buy.best_in', {names: names(filtered)}) : t('buy.best_hint');
+    const where = some ? t('buy.best_in', {names: names(filtered)}) : !this.mustWait && t('buy.best_hint');
+    $('best-title').textContent = t(this.mustWait ? 'buy.seats' : 'buy.best');
     $('cats-for').textContent = sentences(where, ...lacks);
   }
 
@@ -52,6 +56,6 @@ export class Best {
       quantity: party.size, types: party.wanted.flatMap(([type, n]) => Array(n).fill(type.name)),
       together: $('together').value, accessible: $('accessible').checked ? 1 : 0,
       ...(categories.length < this.seated.length && {categories}),
-    }});
+    }}, this.mustWait);
   }
 }

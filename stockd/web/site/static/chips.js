@@ -2,11 +2,8 @@
 import {$, make} from './dom.js';
 import {swatch} from './draw.js';
 import {dotted} from './place.js';
-import {leftText, supply} from './house.js';
-import {t} from './text.js';
-import {withHeld} from './words.js';
-
-const few = 0.1; // share of a category's places
+import {scarcityText, supply} from './house.js';
+import {priceNodes} from './price.js';
 
 export class Chips {
   #pressed = new Set();
@@ -39,9 +36,10 @@ export class Chips {
 
   refresh() {
     for (const {index, button, price, note, zones} of this.#chips) {
-      price.textContent = this.#house.priceText(index);
-      const {free, held, capacity} = supply(zones);
-      const state = free ? free <= capacity * few && withHeld(t('buy.few_left'), held) : leftText(zones);
+      const house = this.#house;
+      price.replaceChildren(...priceNodes(house.priceText(index), house.listPriceText(index, house.typesOf(index)[0])));
+      const {free} = supply(zones);
+      const state = scarcityText(zones);
       note.textContent = dotted(button.value, state);
       button.dataset.left = free ? state ? 'few' : 'many' : 'none';
     }

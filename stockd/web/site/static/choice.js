@@ -1,13 +1,13 @@
-// The visitor's choice. It is one of three at a time: a standing area, seats picked on the map, or the best available.
+// The visitor's choice: seats picked on the map together with general admission tickets, or the best available seats.
+import {AreaList} from './areas.js';
 import {showBar} from './bar.js';
 import {Best} from './best.js';
 import {$, make} from './dom.js';
 import {swatch} from './draw.js';
 import {summary} from './groups.js';
-import {leftText} from './house.js';
 import {notice} from './notice.js';
-import {Party} from './party.js';
 import {dotted, placeLines, placeText} from './place.js';
+import {priceNodes} from './price.js';
 import {t} from './text.js';
 import {explain, saleOf, typeName} from './words.js';
 
@@ -16,39 +16,39 @@ function onSubmit(form, action) {
 }
 
 export class Choice {
-  area = null; // the chosen standing area
-  #standing; // the party for it
   #picked = new Map(); // label → {seat, type}
 
   constructor(shop) {
     const {house} = shop;
     Object.assign(this, {shop, house, best: new Best(shop, () => this.draw())});
-    this.areas = house.areas.filter((area) => house.sold.has(area.category));
+    this.list = new AreaList($('areas'), {
+      house, event: () => shop.sale, mayAdd: () => shop.mayAdd(this.size), changed: () => this.#quantityChanged(),
+    });
     const seated = this.best.seated.length > 0;
-    $('find').hidden = !seated;
-    $('kinds').hidden = !seated || !this.areas.length;
-    $('kind-seats').addEventListener('click', () => this.openArea(null));
-    $('kind-standing').addEventListener('click', () => this.openArea(this.area ?? this.areas[0]));
-    $('areas').hidden = this.areas.length < 2;
-    $('area').append(...this.areas.map((a) => new Option(this.#areaText(a), a.id)));
-    $('area').addEventListener('change', () => this.openArea(this.areas[$('area').selectedIndex]));
-    onSubmit('best', () => (this.area ? this.openArea(null) : this.best.find()));
-    onSubmit('picked', () => this.#hold(this.#items.map(({seat, type}) => ({seat: seat.id, type: type.name}))));
-    onSubmit('standing', () => this.#hold(
-      this.#standing.wanted.map(([type, quantity]) => ({area: this.area.id, quantity, type: type.name}))));
-    this.openArea(seated ? null : this.areas[0]);
+    $('best').hidden = !seated;
+    $('standing').hidden = !this.list.areas.length;
+    $('standing-title').classList.toggle('unseen', !seated);
+    $('areas').classList.toggle('titled', seated);
+    onSubmit('best', () => this.best.find());
+    onSubmit('picked', () => this.#hold());
+    this.draw();
   }
 
   get #items() { return [...this.#picked.values()]; }
 
-  #areaText(area) { return dotted(area.title, this.house.priceText(area.category)); }
+  /** The number of picked seats and general admission tickets. */
+  get size() { return this.#picked.size + this.list.count(); }
 
   /** Shows the prices of the house again in all forms. */
   pricesChanged() {
-    this.areas.forEach((area, i) => { $('area').options[i].text = this.#areaText(area); });
     this.best.party.showPrices();
-    this.#standing?.showPrices();
     this.#drawPicked();
+  }
+
+  #quantityChanged() {
+    this.shop.clearNotice();
+    this.draw();
+    this.shop.redraw();
   }
 
   has = (label) => this.#picked.has(label);
@@ -58,14 +58,16 @@ export class Choice {
   /** In how many sections or segments the seats are. */
   spread = (part = 'section') => new Set(this.#items.map(({seat}) => seat[part])).size;
 
+  /** Whether a refused hold may have taken some of the picked seats for a moment. */
+  get spansSegments() { return this.#picked.size > 0 && this.spread('segment') + this.list.selected.length > 1; }
+
   toggle(seat) {
     const {shop} = this;
     if (saleOf(shop.sale ?? {}).over) return;
     if (shop.held.active) return notice(t('buy.release_first'));
     if (this.has(seat.id)) this.#picked.delete(seat.id);
-    else if (this.#picked.size >= shop.limit) return notice(t('buy.limit', {n: shop.limit}));
+    else if (!shop.mayAdd(this.size)) return;
     else this.#picked.set(seat.id, {seat, type: this.house.typesOf(seat.category)[0]});
-    this.area = null;
     notice('');
     this.#drawPicked();
   }
@@ -87,59 +89,65 @@ export class Choice {
 
   /** Tells the visitor at once when somebody else takes a chosen seat. */
   availabilityChanged() {
-    if (this.shop.taking || !this.#items.some(this.#isLost)) return this.draw();
+    if (this.shop.taking) return;
+    if (this.shop.again.active || !this.#items.some(this.#isLost)) return this.draw();
     const gone = this.drop([]).map((label) => placeText(this.house.seats.get(label)));
     notice(explain({kind: 'seat-taken', body: {gone}}));
   }
 
-  /** Follows the chips to standing or to seats if only one of them has the wanted prices. */
+  /** Scrolls to general admission if only it has the wanted prices. */
   filterChanged() {
-    const areas = this.areas.filter((area) => this.shop.chips.wanted(area.category));
-    this.openArea(areas.includes(this.area) ? this.area : this.best.filtered.length ? null : areas[0]);
+    this.draw();
+    this.shop.redraw();
+    if (!this.best.filtered.length) $('standing').scrollIntoView({block: 'nearest'});
   }
 
-  /** Chooses a standing area, or seats for null. */
+  /** Adds a general admission area that was chosen on the map. */
   openArea(area) {
-    const {house, shop} = this;
-    if (area && !this.areas.includes(area)) return;
-    if (area && area !== this.area) {
-      if (shop.map?.open) shop.map.show(null);
-      $('area').value = area.id;
-      $('standing-title').textContent = area.title;
-      this.#standing = new Party($('standing-party'), house.typesOf(area.category), {
-        price: (type) => house.money(house.price(area.category, type)), most: shop.limit, changed: () => this.draw(),
-      });
-    }
-    this.area = area;
-    this.draw();
-    shop.redraw();
+    if (this.shop.held.active) notice(t('buy.release_first'));
+    else this.list.select(area);
   }
 
   /** Shows the forms and the bar for the choice. */
   draw() {
     if (this.shop.held.active) return;
-    const {area, best, house} = this;
+    const {best, house, list} = this;
     const items = this.#items;
-    $('standing').hidden = !area;
-    $('best').hidden = Boolean(area) || !best.seated.length;
-    $('picked').hidden = Boolean(area) || !items.length;
-    $('kind-seats').ariaPressed = !area;
-    $('kind-standing').ariaPressed = Boolean(area);
+    const units = list.count();
+    // The API cannot combine the best seats with other tickets.
+    const canFind = !units && best.filtered.length > 0;
+    $('best').inert = !canFind;
+    $('find').hidden = !canFind || (best.mustWait && this.size > 0);
+    $('standing-note').hidden = !units || items.length > 0 || !best.seated.length;
+    $('picked').hidden = !items.length;
     best.draw();
-    if (area) {
-      $('standing-left').textContent = leftText(area.zones);
-      showBar('standing', dotted(t('buy.tickets', {n: this.#standing.size}), area.title),
-        house.money(this.#standing.cost(house, area.category)));
-    } else if (items.length) {
-      $('picked-hold').textContent = t('buy.hold_seats', {n: items.length});
-      showBar('picked', summary(items.map((item) => item.seat)),
-        house.money(items.reduce((sum, item) => sum + this.#cost(item), 0)));
-    } else {
-      showBar('best', t('buy.tickets', {n: best.party.size}), best.total || '–');
-    }
+    list.update();
+    // With nothing to hold, the list's own buttons lead to the waitlist.
+    $('bar').hidden = !canFind && !this.size && !list.areas.some((area) => area.zones[0].free);
+    this.#label($('find'), t('buy.best'), best.mustWait);
+    const hold = units || !items.length ? t('buy.hold_tickets') : t('buy.hold_seats', {n: items.length});
+    this.#label($('picked-hold'), hold, list.exceedsSupply);
+    if (canFind && !this.size) return showBar('best', t('buy.tickets', {n: best.party.size}), best.total || '–');
+    const places = list.selected.map(({area, quantity}) => ({area: area.id, section_name: area.title, quantity}));
+    const costs = [...items.map(this.#cost), ...list.selected.map((row) => row.cost)];
+    showBar(items.length ? 'picked' : 'standing', summary([...items.map((item) => item.seat), ...places]),
+      house.money(costs.reduce((sum, cost) => sum + cost, 0)));
   }
 
-  #hold = (items) => (items.length ? this.shop.hold({items, on_conflict: 'fail'}) : notice(t('buy.need_ticket')));
+  #label(button, text, mustWait) {
+    const label = mustWait ? t('sale.wait') : text;
+    if (button.textContent !== label) button.textContent = label;
+    button.classList.toggle('wait', mustWait);
+  }
+
+  #hold() {
+    const items = [
+      ...this.#items.map(({seat, type}) => ({seat: seat.id, type: type.name})),
+      ...this.list.selected.map(({area, quantity, type}) => ({area: area.id, quantity, type: type.name})),
+    ];
+    if (items.length) this.shop.hold({items, on_conflict: 'fail'}, this.list.exceedsSupply);
+    else notice(t('buy.need_ticket'));
+  }
 
   #cost = ({seat, type}) => this.house.price(seat.category, type);
 
@@ -154,12 +162,13 @@ export class Choice {
     const {house} = this;
     const {seat} = item;
     const types = house.typesOf(seat.category);
-    const cost = make('span', 'cost', house.money(this.#cost(item)));
+    const price = () => priceNodes(house.money(this.#cost(item)), house.listPriceText(seat.category, item.type));
+    const cost = make('span', 'cost', ...price());
     const select = make('select', {ariaLabel: dotted(t('buy.type'), placeText(seat)), hidden: types.length < 2},
       ...types.map((type) => new Option(typeName(type.name), type.index, false, type === item.type)));
     select.addEventListener('change', () => {
       item.type = types[select.selectedIndex];
-      cost.textContent = house.money(this.#cost(item));
+      cost.replaceChildren(...price());
       this.draw();
     });
     const remove = make('button', {type: 'button', ariaLabel: t('buy.remove', {place: placeText(seat)})}, '×');

@@ -1,5 +1,5 @@
 // Equal tickets as one line: "Row 15, seats 2–7".
-import {dotted, placeOf} from './place.js';
+import {dotted, isCode, placeOf} from './place.js';
 import {t} from './text.js';
 
 /** Seat numbers in order, with consecutive ones as ranges: "2–4, 7". */
@@ -29,8 +29,10 @@ export function grouped(places, kindOf = () => '') {
 
 /** Places in a few words: their names if they are in one row, else their number. */
 export function summary(places) {
-  const [{first, place}, ...others] = grouped(places);
-  const tickets = t('buy.tickets', {n: places.length});
-  if (others.length) return tickets;
-  return dotted(first.row ? t('place.section', {section: first.section}) : tickets, place);
+  const groups = grouped(places);
+  const tickets = t('buy.tickets', {n: groups.reduce((sum, group) => sum + group.n, 0)});
+  if (groups.length !== 1) return tickets;
+  const [{first, place, where}] = groups;
+  if (!first.row) return dotted(tickets, place);
+  return dotted(isCode(first.section) ? t('place.section', {section: first.section}) : where, place);
 }

@@ -1,13 +1,17 @@
 // The hold on the screen: its seats, its clock, more time, payment, release.
 import {showBar} from './bar.js';
+import {connectBuyerForm} from './buyer.js';
 import {openOrder, pay} from './checkout.js';
+import {daysText} from './days.js';
 import {$, make} from './dom.js';
 import {grouped, summary} from './groups.js';
 import * as holds from './hold.js';
 import {notice} from './notice.js';
 import {dotted, spaces} from './place.js';
+import {priceNodes} from './price.js';
 import {boxOf, centreOf} from './shape.js';
 import {sentences, t} from './text.js';
+import {saveVisit} from './visit.js';
 import {clock, explain, priceOf, typeName} from './words.js';
 
 // An extension counts from now, so it gains little before the last minutes.
@@ -35,7 +39,7 @@ export class Held {
     $('extend').addEventListener('click', () => this.#extend());
     document.addEventListener('visibilitychange', () => { if (!document.hidden && this.#hold) this.#ask(); });
     $('release').addEventListener('click', () => this.release());
-    $('buyer').addEventListener('submit', (e) => { e.preventDefault(); this.#pay(new FormData(e.target)); });
+    connectBuyerForm($('buyer'), () => this.#pay(new FormData($('buyer'))));
   }
 
   get active() { return Boolean(this.#hold); }
@@ -51,6 +55,7 @@ export class Held {
     this.#life = hold.expires_in_s || 600;
     $('choose').hidden = true;
     $('held').hidden = false;
+    $('bar').hidden = false;
     this.#said = 0;
     const {money} = this.shop.house;
     const groups = grouped(hold.items, (i) => [i.type, i.space, priceOf(i.price), this.#restricted(i)]);
@@ -76,8 +81,8 @@ export class Held {
   #showOnMap(hold) {
     const seats = (hold.items ?? []).map((i) => this.shop.house.seats.get(i.seat)).filter(Boolean);
     const sections = new Set(seats.map((seat) => this.shop.house.bySegment.get(seat.segment)));
-    this.shop.map.show(sections.size === 1 ? [...sections][0] : null, centreOf(boxOf(seats)));
-    this.shop.redraw();
+    this.shop.redraw(); // first, because it may reveal the map
+    this.shop.map?.show(sections.size === 1 ? [...sections][0] : null, centreOf(boxOf(seats)));
   }
 
   /** Another tab has released or bought the seats. */
@@ -97,12 +102,14 @@ export class Held {
   #restricted = (item) => this.shop.house.seats.get(item.seat)?.restricted;
 
   #line({first, n, place, where}) {
-    const price = this.shop.house.money(priceOf(first.price));
+    const {house, sale} = this.shop;
+    const price = house.money(priceOf(first.price));
+    const restricted = this.#restricted(first) && t('buy.restricted');
     return make('li', {},
       make('span', 'what', make('span', 'place', place),
         first.space ? make('strong', 'space', spaces[first.space]) : '',
-        make('small', {}, dotted(where, typeName(first.type), this.#restricted(first) && t('buy.restricted')))),
-      make('span', 'cost', n > 1 ? `${n} × ${price}` : price));
+        make('small', {}, dotted(where, typeName(first.type), daysText(sale, first.type), restricted))),
+      make('span', 'cost', ...priceNodes(n > 1 ? `${n} × ${price}` : price, house.listPriceOfItem(first))));
   }
 
   #tick() {
@@ -155,13 +162,12 @@ export class Held {
   #close() {
     clearInterval(this.#timer);
     this.#hold = null;
+    $('shop').classList.remove('holding');
     $('held').hidden = true;
     $('choose').hidden = false;
     document.title = dotted(t('buy.title'), this.shop.house.name);
     $('panel').focus({preventScroll: true});
-    this.shop.choice.draw();
-    this.shop.redraw();
-    this.shop.availability.refresh().catch(() => {});
+    this.shop.released();
   }
 
   async #extend() {
@@ -194,6 +200,7 @@ export class Held {
     try {
       // An open order has fixed prices. A second click only starts the payment that did not start.
       this.#order ??= await openOrder(this.#hold, buyerOf(form));
+      saveVisit({order: this.#order.id, ends: Date.now() + this.#hold.ends - performance.now()});
       const payment = await pay(this.#order.id);
       location.assign(payment.pay_url || `/tickets?order=${this.#order.id}`);
     } catch (e) {

@@ -1,6 +1,7 @@
 // The compiled map as data for the shop: sections with their seats and rows, standing areas, prices, and what is left.
 // Sections and areas are the parts of the house; a zone is the places of one category in a part. It draws nothing.
 import {FREE, SOLD} from './availability.js';
+import {sectionText} from './place.js';
 import {boxOf, centreOf, pathOf, shapeOf} from './shape.js';
 import {t} from './text.js';
 import {money, priceOf, typeName, withHeld} from './words.js';
@@ -8,6 +9,7 @@ import {money, priceOf, typeName, withHeld} from './words.js';
 const ACCESSIBLE = 1;
 const COMPANION = 2;
 const RESTRICTED = 4;
+const few = 0.1; // share of the capacity
 
 /** Adds up zones. */
 export function supply(zones) {
@@ -20,6 +22,15 @@ export function leftText(zones, brief = false) {
   const {free, held} = supply(zones);
   return free ? withHeld(t('buy.left', {n: free}), !brief && held) : t(held ? 'buy.all_held' : 'buy.sold_out');
 }
+
+/** A warning if few or no tickets of some zones are left; otherwise ''. */
+export function scarcityText(zones) {
+  const {free, held, capacity} = supply(zones);
+  if (!free) return leftText(zones);
+  return free <= capacity * few ? withHeld(t('buy.few_left'), held) : '';
+}
+
+const listPriceOf = (p) => (p ? (p.list_face || 0) + (p.list_fee || 0) + (p.list_tax || 0) : 0);
 
 export class House {
   bySegment = new Map();
@@ -51,6 +62,18 @@ export class House {
     return price && priceOf(price);
   }
 
+  /** The price before a sale code's discount; '' without one. */
+  listPriceText(category, type) {
+    const amount = listPriceOf(this.prices.find((p) => p.category === category && p.type === type?.index));
+    return amount ? this.money(amount) : '';
+  }
+
+  /** The same for an item of a hold. It is also '' if the item's price is not the one that the page knows. */
+  listPriceOfItem(item) {
+    const price = this.#priceNamed(item);
+    return listPriceOf(price) && priceOf(price) === priceOf(item.price) ? this.money(listPriceOf(price)) : '';
+  }
+
   /** The price in the map that belongs to a category and a type, given by their names. */
   #priceNamed({category, type}) {
     const indexIn = (list, name) => list.find((entry) => entry.name === name)?.index;
@@ -63,8 +86,10 @@ export class House {
 
   /** Updates the prices from a list whose entries name their category and type. */
   reprice(list) {
-    for (const {category, type, face, fee, tax} of list) {
-      Object.assign(this.#priceNamed({category, type}) ?? {}, {face, fee, tax});
+    for (const {category, type, face, fee, tax, list_face, list_fee, list_tax} of list) {
+      const price = this.#priceNamed({category, type}) ?? {};
+      if (priceOf(price) !== priceOf({face, fee, tax})) Object.assign(price, {list_face, list_fee, list_tax});
+      Object.assign(price, {face, fee, tax});
     }
   }
 
@@ -149,7 +174,7 @@ export class House {
     }
     const rows = [...byRow.values()];
     const {paths, ...shape} = shapeOf(rows, usualPitch);
-    const title = t('place.section', {section: id}) + (name && name !== id ? ` · ${name}` : '');
+    const title = sectionText(id, name || id, ' · ');
     return {id, name: name || id, title, segments, seats, rows, box: boxOf(seats), zones: zonesOf(paths), ...shape};
   }
 }

@@ -1,7 +1,7 @@
 // The lettering of the map, in pixels of the frame: it has the same size at any zoom, or is left out.
 import {figure} from './draw.js';
 import {leftText} from './house.js';
-import {angle, centreOf, touches} from './shape.js';
+import {angle, centreOf, grown, touches} from './shape.js';
 import {t} from './text.js';
 
 const readable = 9; // pixels
@@ -35,8 +35,8 @@ export function stageLabel(stage, view) {
   return size < readable ? '' : figure('text', {class: 'stagename', 'font-size': size, transform}, name);
 }
 
-/** Names each row that is in sight: at its ends, or at the frame's edge if both are outside. */
-export function rowLabels({rows, pitch, rim}, view) {
+/** Names each row that is in sight: at its ends, or at the frame's edge if both are outside. `fits` may veto. */
+export function rowLabels({rows, pitch, rim}, view, fits) {
   const {box, scale} = view;
   const height = Math.min(rim, pitch * 1.4) * scale;
   if (pitch * scale < 13) return [];
@@ -52,6 +52,7 @@ export function rowLabels({rows, pitch, rim}, view) {
         return {x: seat.x + Math.cos(turn) * by, y: seat.y + Math.sin(turn) * by};
       };
       if (!touches(seat, box) || !touches(out(needs), box)) return null;
+      if (fits && (tail || !fits(out(width / 2 + 3), width))) return null;
       return figure('g', {class: 'rowname', transform: placed(view.toFrame(out(width / 2 + 1)), turn)},
         tail ? figure('rect', {x: -width / 2 - 1, y: -height / 2, width: width + tail, height}) : '',
         figure('text', {transform: `rotate(${Math.cos(turn + 0.2) < 0 ? 180 : 0})`}, text));
@@ -61,6 +62,27 @@ export function rowLabels({rows, pitch, rim}, view) {
     for (let i = 1; i < row.length - 1 && !ends[0]; i += 1) ends[0] = beside(row[i], row[i + 1], width, 2 * height);
     return ends.filter(Boolean);
   });
+}
+
+/** The names of all sections and rows of a small hall, as far as they cover no seat, area, stage or other name. */
+export function captions(parts, stage, view) {
+  const pixel = 1 / view.scale;
+  const outline = (part) => grown(part.box, (part.area ? part.rim : part.pitch) / 2);
+  const taken = parts.flatMap((part) => (part.area
+    ? part.box ? outline(part) : [] : part.seats.map(({x, y}) => grown({x, y, w: 0, h: 0}, part.pitch * 0.4))));
+  taken.push(stage);
+  const reserve = ({x, y}, width) => {
+    const box = {x: x - width * pixel / 2, y: y - 6 * pixel, w: width * pixel, h: 12 * pixel};
+    return !taken.some((other) => touches(box, other)) && taken.push(box);
+  };
+  const sections = parts.filter((part) => !part.area);
+  const names = sections.flatMap((section) => {
+    const {x, y, w, h} = outline(section);
+    const at = [y - 9 * pixel, y + h + 9 * pixel].map((top) => ({x: x + w / 2, y: top}))
+      .find((point) => reserve(point, widthOf(section.name) * 12));
+    return at ? figure('text', {class: 'name caption', transform: placed(view.toFrame(at))}, section.name) : [];
+  });
+  return [...names, ...sections.flatMap((section) => rowLabels(section, view, reserve))];
 }
 
 /** A pin with the number of the visitor's seats in a section. */

@@ -1,9 +1,10 @@
 // The seat map in SVG. Each zone is a flat shape in its price's colour, which fades to grey as the zone sells. One
-// section at a time is open and shows its seats, so the cost of a frame does not grow with the number of seats.
+// section at a time is open and shows its seats, so the cost of a frame does not grow with the number of seats. A
+// small hall shows the seats of all sections.
 import {make} from './dom.js';
 import {figure, tint} from './draw.js';
 import {dotted} from './place.js';
-import {partLabel, pin, rowLabels, stageLabel} from './labels.js';
+import {captions, partLabel, pin, rowLabels, stageLabel} from './labels.js';
 import {numbered, Seats} from './seats.js';
 import {angle, boxOf, centreOf, clamp, cornersOf, grown, nearest, stageOf, touches} from './shape.js';
 import {t} from './text.js';
@@ -14,12 +15,15 @@ const opens = 11; // a section opens by itself
 const finger = 24; // a finger can tell seats apart
 const roomy = 44;
 
+const smallHall = 800; // seats
+
 const coarse = matchMedia('(pointer: coarse)');
 const narrow = matchMedia('(max-width: 56rem)'); // the map scrolls with the page, and may be under the bar
 
 export class SeatMap {
-  open = null; // the section that shows its seats
-  #seats = null;
+  open = null; // the section that the visitor has opened
+  showsAllSeats = false;
+  #seats = new Map(); // section → its Seats, if it shows them
   #groups = new Map(); // part → its element
   #mine = new Map(); // section → the visitor's seats in it
   #world = figure('g', {});
@@ -32,7 +36,7 @@ export class SeatMap {
 
   /**
    * `on` has the actions toggle(seat), area(area) and moved(), and the questions chosen(label), mine() for the chosen
-   * labels, standing() for the chosen area, and wanted(category). Its optional `signal` stops the map.
+   * labels, standing(area) for a chosen area, and wanted(category). Its optional `signal` stops the map.
    */
   constructor(host, house, on) {
     Object.assign(this, {house, on});
@@ -99,22 +103,38 @@ export class SeatMap {
     const n = this.#mine.get(part)?.length;
     part.zones.forEach((zone, i) => this.#tint(group.children[i], zone));
     group.setAttribute('aria-label', dotted(part.title, this.house.offerText(part), n && t('buy.yours', {n})));
-    if (part.area) group.setAttribute('aria-pressed', part === this.on.standing());
-    if (part === this.open) this.#seats.paint();
+    if (part.area) group.setAttribute('aria-pressed', this.on.standing(part));
+    this.#seats.get(part)?.paint();
   }
 
   #setOpen(section) {
     if (section === this.open) return;
-    this.#groups.get(this.open)?.classList.remove('open');
-    this.#seats?.group.remove();
     this.open = section;
-    this.#seats = section && new Seats(section, this.house, this.on);
     this.#tag.hidden = true;
     this.view.sheet.classList.toggle('near', Boolean(section));
-    if (!section) return;
-    this.#groups.get(section).classList.add('open');
-    this.#groups.get(section).after(this.#seats.group);
+    this.#syncSeats();
   }
+
+  /** Adds and removes the seats of sections. Those that stay keep their elements, which may have the focus. */
+  #syncSeats() {
+    const {house: {sections}, view} = this;
+    this.showsAllSeats = sections.length > 0 && sections.every((s) => s.pitch * view.least >= opens)
+      && sections.reduce((n, s) => n + s.seats.length, 0) <= smallHall;
+    for (const section of sections) {
+      const shown = this.showsAllSeats || section === this.open;
+      if (shown === this.#seats.has(section)) continue;
+      this.#groups.get(section).classList.toggle('open', shown);
+      if (shown) {
+        this.#seats.set(section, new Seats(section, this.house, this.on));
+        this.#groups.get(section).after(this.#seats.get(section).group);
+      } else {
+        this.#seats.get(section).group.remove();
+        this.#seats.delete(section);
+      }
+    }
+  }
+
+  #seatsAround = (seat) => this.#seats.get(this.house.bySegment.get(seat.segment));
 
   /** After a gesture, opens the section that it aimed at, if its seats are large enough. */
   #rest(aim) {
@@ -124,24 +144,27 @@ export class SeatMap {
       const seat = view.zoomed && near.length && nearest(near.map((s) => nearest(s.seats, aim)), aim);
       this.#setOpen(seat ? house.bySegment.get(seat.segment) : null);
     }
-    this.#seats?.draw(view);
+    this.#syncSeats();
+    this.#seats.forEach((seats) => seats.draw(view));
     this.on.moved();
   }
 
   #draw() {
-    const {view, open} = this;
+    const {view} = this;
     const {x, y} = view.toFrame({x: 0, y: 0});
     this.#world.setAttribute('transform', `translate(${x} ${y}) scale(${view.scale})`);
     const around = grown(view.box, view.box.w / 2);
     const names = [...this.#groups.keys()].flatMap((part) => {
-      const label = part !== open && touches(part.centre, around) && partLabel(part, view);
+      const label = !this.#seats.has(part) && touches(part.centre, around) && partLabel(part, view);
       if (!label) return [];
       const strengths = part.zones.map(this.#strength);
       label.classList.toggle('split', Math.max(...strengths) - Math.min(...strengths) > 0.25);
       return this.#tint(label, part.zones.find((zone) => zone.category === part.category));
     });
-    const pins = [...this.#mine].flatMap(([section, seats]) => (section === open ? [] : pin(seats, view)));
-    this.#labels.replaceChildren(stageLabel(this.stage, view), ...names, ...open ? rowLabels(open, view) : [], ...pins);
+    const pins = [...this.#mine].flatMap(([section, seats]) => (this.#seats.has(section) ? [] : pin(seats, view)));
+    const lettering = this.showsAllSeats
+      ? captions(this.house.parts, this.stage, view) : this.open ? rowLabels(this.open, view) : [];
+    this.#labels.replaceChildren(stageLabel(this.stage, view), ...names, ...lettering, ...pins);
     this.#pointToStage();
     this.#placeTag();
   }
@@ -157,15 +180,16 @@ export class SeatMap {
 
   #hit({target}) {
     const group = target.closest('.section');
-    return {seat: this.#seats?.at(target), part: [...this.#groups].find(([, g]) => g === group)?.[0]};
+    const seat = [...this.#seats.values()].map((seats) => seats.at(target)).find(Boolean);
+    return {seat, part: [...this.#groups].find(([, g]) => g === group)?.[0]};
   }
 
   #click(e) {
     if (this.view.dragged && e.detail) return;
     const hit = this.#hit(e);
     const point = e.detail ? this.view.under(e) : undefined;
-    const inside = hit.seat || hit.part === this.open;
-    if (inside && this.#touch && this.open.pitch * this.view.scale < finger - 2) this.show(this.open, point);
+    const section = hit.seat ? this.#seatsAround(hit.seat).section : this.#seats.has(hit.part) && hit.part;
+    if (section && this.#touch && section.pitch * this.view.scale < finger - 2) this.show(section, point);
     else this.#act(hit, point);
   }
 
@@ -173,7 +197,7 @@ export class SeatMap {
     this.#tag.hidden = true;
     if (seat && (this.house.isFree(seat) || this.on.chosen(seat.id))) this.on.toggle(seat);
     else if (part?.area) this.on.area(part);
-    else if (part && part !== this.open) this.show(part, point);
+    else if (part && !this.#seats.has(part)) this.show(part, point);
   }
 
   #key(e) {
@@ -181,21 +205,21 @@ export class SeatMap {
     const pressed = e.key === 'Enter' || e.key === ' ';
     if (pressed && part?.seats) {
       this.#setOpen(part);
-      this.#seats.focus();
-      this.show(part, this.#seats.at(this.view.frame.getRootNode().activeElement));
+      this.#seats.get(part).focus();
+      this.show(part, this.#seats.get(part).at(this.view.frame.getRootNode().activeElement));
     } else if (pressed) this.#act({seat, part});
     else if (e.key === 'Escape' && this.open) {
       this.#groups.get(this.open).focus({preventScroll: true});
       this.show(null);
     } else if (e.key === 'Escape') this.#tag.hidden = true;
-    else if (seat && e.key.startsWith('Arrow')) this.#seats.walk(seat, e.key);
+    else if (seat && e.key.startsWith('Arrow')) this.#seatsAround(seat).walk(seat, e.key);
     else return;
     e.preventDefault();
   }
 
   #focus(e) {
     const {seat, part} = this.#hit(e);
-    if (seat) this.#seats.focused(seat);
+    if (seat) this.#seatsAround(seat).focused(seat);
     if (!e.target.matches(':focus-visible')) return;
     if (narrow.matches) this.view.frame.scrollIntoView({block: 'nearest'});
     this.view.reveal(seat || part.centre);
@@ -205,9 +229,9 @@ export class SeatMap {
   /** Shows the name and the price of the seat or part under the pointer or the focus. */
   #tell(e) {
     const {seat, part} = this.#hit(e);
-    this.#tag.hidden = seat ? this.on.chosen(seat.id) : !part || part === this.open;
+    this.#tag.hidden = seat ? this.on.chosen(seat.id) : !part || this.#seats.has(part);
     if (this.#tag.hidden) return;
-    const [name, offer] = seat ? this.#seats.describe(seat) : [part.title, this.house.offerText(part)];
+    const [name, offer] = seat ? this.#seatsAround(seat).describe(seat) : [part.title, this.house.offerText(part)];
     this.#tag.replaceChildren(name, make('small', {}, offer));
     this.#told = seat || part.centre;
     this.#placeTag();

@@ -5,7 +5,7 @@ import {$, make} from './dom.js';
 import {buttons, note, say, wake} from './page.js';
 import {dotted, placeOf, spaces} from './place.js';
 import {t} from './text.js';
-import {time, typeName} from './words.js';
+import {typeName} from './words.js';
 
 const paidStates = ['paid', 'issued'];
 const booking = [t('offer.booking'), t('offer.booking_lead'), {busy: true}];
@@ -61,7 +61,7 @@ export class SeatOffer {
       return true;
     }
     const n = offer.items.length;
-    say(t('offer.title', {n}), t('offer.lead', {time: time(this.#ends)}));
+    say(t('offer.title', {n}), t('offer.lead'));
     buttons([[t('offer.take', {n}), () => this.#answer(id, true)], [t('offer.refund'), () => this.#answer(id, false)]]);
     return true;
   }

@@ -1,5 +1,6 @@
 // An order after the payment: follows it until its tickets are there, and as long as it may change.
 import {get, post, Problem, sleep} from './api.js';
+import {voidIfCancelled, watchCancellation} from './cancellation.js';
 import {orderOf} from './checkout.js';
 import {showDeadline} from './deadline.js';
 import {$, make} from './dom.js';
@@ -13,6 +14,7 @@ import {itemText, placeText} from './place.js';
 import {sentences, t} from './text.js';
 import {download} from './ticket.js';
 import {showPaying, showPending} from './unpaid.js';
+import {loadVisit, saveVisit} from './visit.js';
 import {money} from './words.js';
 
 /** The keys of each state's heading, and of the text below it. */
@@ -32,13 +34,19 @@ export const states = {
 const mailStates = {queued: 'mail.queued', sent: 'mail.sent', failed: 'mail.failed'};
 const hasTickets = ['issued', 'refunding', 'refunded', 'disputed'];
 const settling = ['paying', 'paid', 'stuck'];
-const toShop = () => [t('order.other_seats'), buyPath()];
 
 export const offerPatience = 5000; // milliseconds between checks for an accepted offer
 const latePatience = 15000; // milliseconds between checks for a late payment
 const mailPatience = 60000; // most milliseconds between checks for a queued mail
 
 const wordsOf = (state) => (states[state] ?? states.paying).map((key) => t(key));
+
+/** The text below the heading of an order whose event was cancelled. */
+function cancelledLead({state, payments = []}) {
+  if (['refunding', 'refunded'].includes(state)) return t('order.refund_lead');
+  const unpaid = ['pending_payment', 'expired', 'cancelled'].includes(state) && !payments.length;
+  return t(unpaid ? 'order.not_charged' : 'sale.refund_all');
+}
 
 /** The arguments of `say` for an order with tickets, some of whose lines may have ended. */
 function headline({state, mail}, live, valid) {
@@ -73,6 +81,8 @@ export class OrderPage {
   #seat = '';
   #mailChecks = 0;
   #hasCodes = false;
+  #checkCancelled;
+  #email = ''; // as typed at this tab's checkout
 
   constructor(id) {
     this.#id = id;
@@ -83,6 +93,10 @@ export class OrderPage {
   async follow() {
     const first = await orderOf(this.#id);
     this.#event = await Promise.race([eventOf(first.event), sleep(3000).then(() => ({}))]); // tickets do not wait long
+    this.#checkCancelled = watchCancellation(first.event, (at) => {
+      this.#event = {...this.#event, cancelled_at: at};
+      wake();
+    });
     let wait = await this.#show(first, 0);
     for (let round = 1, order = first; ; round += 1) {
       let changed = await this.#awaitChange(order, wait);
@@ -115,8 +129,12 @@ export class OrderPage {
   /** Shows the current order; returns the milliseconds until the next update. */
   async #show(order, round) {
     if (['paid', 'issued'].includes(order.state)) releaseSlot(order);
+    const ended = ['expired', 'cancelled', 'refunding', 'refunded'].includes(order.state);
+    if (ended && order.refunds && !this.#event.cancelled_at) await this.#checkCancelled();
+    this.#unmaskEmail(order);
     const tickets = hasTickets.includes(order.state) && await this.#tickets(order);
     showReceipt(order);
+    if (this.#event.cancelled_at) return this.#showCancelled(order, ended);
     showDeadline(order);
     if (order.state === 'pending_payment') {
       showPending(order);
@@ -125,7 +143,7 @@ export class OrderPage {
     const moving = Math.min(600 + round * 200, 5000) * (0.75 + Math.random() * 0.5);
     if (this.#offer.show(order)) return moving;
     if (tickets) {
-      this.#ways(order, tickets.filter((ticket) => ticket.state === 'valid'));
+      await this.#ways(order, tickets.filter((ticket) => ticket.state === 'valid'));
       if (order.state === 'refunding') return moving;
       return this.#offered.size ? offerPatience : this.#mailWait(order);
     }
@@ -133,9 +151,40 @@ export class OrderPage {
     if (order.state === 'paying') showPaying(order);
     else {
       say(...wordsOf(order.state), {busy: !over});
-      buttons([over && toShop()]);
+      buttons([over && await this.#wayToShop(order)]);
     }
     return !over ? moving : order.payments?.length ? latePatience : Infinity;
+  }
+
+  /** Shows an order of a cancelled event, with nothing to pay or buy. Returns the pause until the next update. */
+  #showCancelled(order, ended) {
+    showDeadline({...order, state: 'cancelled', offer: null});
+    $('offer').hidden = true;
+    say(t('sale.cancelled_title'), cancelledLead(order));
+    buttons([], hasTickets.includes(order.state) ? [[t('order.receipt'), download(`${this.#path}/receipt.pdf`)]] : []);
+    return ended && order.state !== 'refunding' ? Infinity : latePatience;
+  }
+
+  /** The link for an order without tickets: to other seats, to the waitlist, or back to the event after the sale. */
+  async #wayToShop(order) {
+    const {body} = await get(`/v1/events/${order.event}/availability`).catch(() => ({body: {}}));
+    if (body.state === 'closed') return toEvent;
+    const {free = 1, held} = body.totals ?? {};
+    if (free || held || body.with_code) return [t('order.other_seats'), buyPath()];
+    note(t('order.sold_out'));
+    return [t('sale.wait'), buyPath()];
+  }
+
+  /** Replaces the API's abbreviated address with the one that the buyer has just typed, so that a typo is visible. */
+  #unmaskEmail(order) {
+    const {order: id, fields} = loadVisit();
+    if (id === order.id && hasTickets.includes(order.state)) {
+      this.#email = fields?.email.trim() ?? '';
+      saveVisit(null);
+    }
+    // Support may have corrected the address since.
+    const domain = (address) => address?.split('@').pop().toLowerCase();
+    if (this.#email && domain(this.#email) === domain(order.mail?.to)) order.mail.to = this.#email;
   }
 
   /** The pause doubles while the mail is queued, so that a slow mail server does not make all buyers load the API. */
@@ -145,11 +194,11 @@ export class OrderPage {
   }
 
   /** The heading and the actions for an order that has these valid tickets here. */
-  #ways(order, valid) {
+  async #ways(order, valid) {
     const live = order.lines.some((line) => !line.state);
     say(...headline(order, live, valid));
     const receipt = [t('order.receipt'), download(`${this.#path}/receipt.pdf`)];
-    if (!valid.length) return buttons([live ? toEvent : toShop(), receipt]);
+    if (!valid.length) return buttons([live ? toEvent : await this.#wayToShop(order), receipt]);
     return buttons([
       [t('ticket.save'), download(`${this.#path}/tickets.pdf`)],
       [t('ticket.calendar'), download(`${this.#path}/calendar.ics`)],
@@ -167,7 +216,7 @@ export class OrderPage {
       ({body} = await get(path));
     }
     this.#hasCodes = true;
-    const list = body.tickets ?? [];
+    const list = (body.tickets ?? []).map((ticket) => voidIfCancelled(ticket, this.#event));
     const taken = list.filter((one) => one.void_reason === 'transferred' && this.#offered.has(one.id));
     this.#offered = new Set(list.filter((one) => one.offer).map((one) => one.id));
     await showTickets(list, {event: this.#event, rules: body.rules, order, changed: this.#changed.bind(this)});

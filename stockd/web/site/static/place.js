@@ -3,12 +3,20 @@ import {make} from './dom.js';
 import {t} from './text.js';
 import {typeName} from './words.js';
 
+/** Whether a section's ID or name is a short code such as 104 or N, which needs the word "Section". */
+export const isCode = (text) => /^[0-9A-Z-]{1,5}$/.test(text);
+
+/** A section as on the PDF: "Section 104", "Section 104, Lower bowl" or "Balcony". */
+export function sectionText(id, name, separator = ', ') {
+  if (isCode(name)) return t('place.section', {section: name});
+  return isCode(id) && !name.split(/\s+/).includes(id) ? t('place.section', {section: id + separator + name}) : name;
+}
+
 /** The name of a seat or standing place, and where it is. */
 export function placeOf({seat, area, section = '', section_name: name = section, row, number}) {
   if (!row && number) return {place: name, where: t('place.number', {number})};
   if (!row) return {place: seat || name || area, where: ''};
-  const where = t('place.section', {section: name === section ? section : `${section}, ${name}`});
-  return {place: t('place.seat', {row, number}), where};
+  return {place: t('place.seat', {row, number}), where: sectionText(section, name)};
 }
 
 /** A place in one line. */

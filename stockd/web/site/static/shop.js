@@ -3,13 +3,15 @@ import {Again} from './again.js';
 import {always, get} from './api.js';
 import {Availability} from './availability.js';
 import {showTurn} from './bar.js';
+import {watchCancellation} from './cancellation.js';
 import {Chips} from './chips.js';
 import {Choice} from './choice.js';
-import './code.js';
+import {codeLimit, refreshCode} from './code.js';
 import {$, make} from './dom.js';
 import {Held} from './held.js';
 import {onOtherTab, take, resume} from './hold.js';
-import {House} from './house.js';
+import {House, supply} from './house.js';
+import {showIntro} from './intro.js';
 import {meant, needsSpace} from './kept.js';
 import {SeatMap} from './map.js';
 import {showName} from './name.js';
@@ -24,21 +26,42 @@ import {explain, priceOf, saleOf, whenAndWhere} from './words.js';
 const {event, room} = document.body.dataset;
 const shop = {event, limit: 6, map: null, availability: null, house: null};
 const reload = [[t('buy.retry'), () => location.reload()]];
+let saleNotice = '';
+let checkCancelled; // set once the sale is over
 
 function setMode(mode) {
   $('live').dataset.mode = mode;
   $('live-text').textContent = t(mode === 'stale' ? 'buy.reconnecting' : 'buy.live');
 }
 
-/** Shows any refusal: first the text, then the fitting remedy. */
-shop.refuse = async (problem, wish) => {
+/** The most tickets in one hold. */
+shop.most = () => Math.min(shop.limit, codeLimit());
+
+/** Whether a choice of this size may grow. Otherwise shows the limit. */
+shop.mayAdd = (size) => {
+  const n = shop.most();
+  if (size < n) return true;
+  if (n === shop.limit) notice(t('buy.limit', {n}));
+  else notice(n ? t('code.limit', {n}) : t('code.used'));
+  return false;
+};
+
+/** Removes a notice about the previous choice. One about the sale stays, so that the list does not move. */
+shop.clearNotice = () => { if ($('notice').textContent !== saleNotice) notice(''); };
+
+/** Shows any refusal: first the text, then the fitting remedy. With `wait`, a shortage starts the retries instead. */
+shop.refuse = async (problem, wish, wait = false) => {
   if (problem.kind === 'not-on-sale') problem.body = {...shop.sale, ...problem.body};
+  if (problem.body?.cancelled_at) return sale({cancelled_at: problem.body.cancelled_at});
   if (problem.kind === 'admission-required' || problem.kind === 'queued') {
     notice(explain(problem));
     setTimeout(backToLine, 1200);
     return;
   }
   const {kind, body} = problem;
+  const shortage = ['sold-out', 'all-held'].includes(kind);
+  if (shortage && wait) return shop.again.start(wish, body);
+  if (shortage && wish.items) await reloadAvailability();
   if (kind === 'seat-taken') {
     const labels = await shop.gone(body.conflicts ?? []);
     body.gone = labels.flatMap((label) => shop.house.seats.get(label) ?? []).map(placeText);
@@ -55,15 +78,19 @@ shop.refuse = async (problem, wish) => {
 // second later.
 const comesBack = 800;
 
+async function reloadAvailability() {
+  shop.taking = true; // else the map would announce the refusal first, and show our own attempt as somebody else's
+  if (shop.choice.spansSegments) await new Promise((done) => { setTimeout(done, comesBack); });
+  await shop.availability.refresh().catch(() => {});
+  shop.taking = false;
+}
+
 /**
  * Removes seats that others have from the choice: those that the API names, all of one section, and in other sections
  * those that the map shows as taken.
  */
 shop.gone = async (conflicts) => {
-  shop.taking = true; // else the map would announce the refusal first, and show our own attempt as somebody else's
-  if (shop.choice.spread('segment') > 1) await new Promise((done) => { setTimeout(done, comesBack); });
-  await shop.availability.refresh().catch(() => {});
-  shop.taking = false;
+  await reloadAvailability();
   return [...new Set([...conflicts, ...shop.choice.drop(conflicts)])];
 };
 
@@ -86,8 +113,16 @@ shop.took = async (hold, wish) => {
   if (!await meant(hold.items)) await shop.held.release();
 };
 
-/** Holds seats and shows them. Seats that become taken meanwhile may be our own. */
-shop.hold = async (wish) => {
+/** Shows the choice again after a hold has ended. */
+shop.released = () => {
+  shop.choice.draw();
+  shop.redraw();
+  shop.availability.refresh().catch(() => {});
+  refreshCode();
+};
+
+/** Holds seats and shows them. Seats that become taken meanwhile may be our own. `wait` is for shop.refuse. */
+shop.hold = async (wish, wait) => {
   if (shop.taking) return;
   notice('');
   shop.again.stop();
@@ -99,22 +134,29 @@ shop.hold = async (wish) => {
     await shop.took(await take(event, wish), wish);
   } catch (e) {
     shop.taking = false;
-    await shop.refuse(e, wish);
+    await shop.refuse(e, wish, wait);
   } finally {
     $('actions').ariaBusy = null;
     shop.taking = false;
+    shop.choice.draw();
+    shop.redraw([]);
   }
 };
 
-/** Draws some parts of the map again, or all. */
+/** Draws the heading and some parts of the map again, or all. */
 shop.redraw = (parts) => {
+  if (!shop.choice) return;
+  const {house} = shop;
+  if (!shop.taking || shop.held.active) {
+    showIntro({event: shop.sale ?? {}, house, supply: supply(house.zones), holding: shop.held.active});
+  }
   if (!shop.map) return;
   shop.map.refresh(parts);
   showTitle(shop);
 };
 
 function availabilityChanged(segments) {
-  if (!shop.map) return;
+  if (!shop.choice) return;
   shop.redraw(shop.house.count(segments));
   shop.chips.refresh();
   shop.choice.availabilityChanged();
@@ -126,9 +168,24 @@ function sale(change) {
   shop.sale = {...shop.sale, ...change};
   const now = saleOf(shop.sale);
   $('panel').classList.toggle('over', now.over);
-  if (!now.open) notice(explain({kind: 'not-on-sale', body: shop.sale}));
-  else if (before && !before.open) notice(t('buy.resumed'));
-  else if (now.ends) notice(t('buy.until', {time: now.ends}));
+  if (now.over) shop.again?.stop();
+  if (shop.sale.cancelled_at) {
+    shop.held?.gone();
+    notice('');
+    notice('', {box: 'turn'});
+  } else if (!now.open) showSaleNotice(explain({kind: 'not-on-sale', body: shop.sale}));
+  else if (before && !before.open) showSaleNotice(t('buy.resumed'));
+  else if (now.ends) showSaleNotice(t('buy.until', {time: now.ends}));
+  shop.redraw([]);
+  // Availability updates report a cancellation only as the state "closed".
+  if (!now.over || shop.sale.cancelled_at) return;
+  checkCancelled ??= watchCancellation(event, (at) => sale({cancelled_at: at}));
+  checkCancelled();
+}
+
+function showSaleNotice(text) {
+  saleNotice = text;
+  notice(text);
 }
 
 function showEvent(body) {
@@ -154,22 +211,27 @@ async function start() {
   shop.held = new Held(shop);
   shop.choice = new Choice(shop);
   shop.again = new Again(shop);
-  fillKey(house);
   $('choose').hidden = false; // only now, because without this script the forms would reload the page
-  $('bar').hidden = false;
-  $('shop').classList.replace('waiting', house.sections.length ? 'seated' : 'floor');
+  $('shop').classList.remove('waiting');
+  shop.redraw();
+  if (house.sections.length) addMap(house);
+  if (shop.sale?.cancelled_at) return;
+  await showOld().catch((e) => notice(`${explain(e)} ${t('buy.hold_unknown')}`, {bad: true, ways: reload}));
+  onOtherTab(event, (some) => (some ? showOld().catch(() => {}) : shop.held.gone()));
+}
+
+function addMap(house) {
+  fillKey(house);
   shop.map = new SeatMap($('map'), house, {
     toggle: (seat) => shop.choice.toggle(seat),
     area: (area) => shop.choice.openArea(area),
     moved: () => showTitle(shop),
     chosen: (label) => shop.choice.has(label) || shop.held.has(label),
     mine: () => [...shop.choice.labels(), ...shop.held.labels()],
-    standing: () => shop.choice.area,
+    standing: (area) => shop.choice.list.count(area) > 0,
     wanted: shop.chips.wanted,
   });
   connectTools(shop);
-  await showOld().catch((e) => notice(`${explain(e)} ${t('buy.hold_unknown')}`, {bad: true, ways: reload}));
-  onOtherTab(event, (some) => (some ? showOld().catch(() => {}) : shop.held.gone()));
 }
 
 /** Links to an order that waits for its payment. */

@@ -1,5 +1,6 @@
 // The page with a visitor's tickets: an order, a ticket that was given to them, or a list of all.
 import {get} from './api.js';
+import {voidIfCancelled, watchCancellation} from './cancellation.js';
 import {$, make} from './dom.js';
 import {focusOn, showTickets} from './list.js';
 import {offerMail} from './lost.js';
@@ -24,6 +25,10 @@ async function follow(id) {
   const read = async () => (await get(`/v1/tickets/${encodeURIComponent(id)}`)).body;
   let ticket = await read();
   const [event, rules] = await Promise.all([eventOf(ticket.event), get(`/v1/events/${ticket.event}/ticket-rules`)]);
+  watchCancellation(ticket.event, (at) => {
+    event.cancelled_at = at;
+    wake();
+  });
   let acted = false;
   const changed = (_, instead) => {
     acted = true;
@@ -36,8 +41,9 @@ async function follow(id) {
   const save = (type) => () => download(`/v1/tickets/${id}.${type}`, `ticket-${id.slice(-12)}.${type}`)();
   const ways = [[t('ticket.save'), save('pdf')], [t('ticket.calendar'), save('ics')]];
   for (;;) {
+    ticket = voidIfCancelled(ticket, event);
     await showTickets([ticket], {event, rules: rules.body, changed});
-    say(...wordsOf(ticket));
+    say(...event.cancelled_at ? [t('sale.cancelled_title'), t('sale.refund_all')] : wordsOf(ticket));
     if (acted) focusOn(ticket.id);
     acted = false;
     if (ticket.state === 'valid') buttons(ways, [[t('ticket.print'), () => print()]]);

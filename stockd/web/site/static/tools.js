@@ -8,11 +8,10 @@ import {typeName} from './words.js';
 
 export function connectTools(shop) {
   const {house, map} = shop;
-  $('jump').append(...house.parts.map((part) => new Option(part.title, part.id)));
+  $('jump').append(...house.sections.map((part) => new Option(part.title, part.id)));
   $('jump').addEventListener('change', () => {
-    const part = house.parts[$('jump').selectedIndex - 1] ?? null;
-    if (part?.area) shop.choice.openArea(part);
-    map.show(part?.area ? null : part);
+    const part = house.sections[$('jump').selectedIndex - 1] ?? null;
+    map.show(part);
   });
   $('back').addEventListener('click', (e) => {
     map.show(null);
@@ -23,12 +22,12 @@ export function connectTools(shop) {
   showTitle(shop);
 }
 
-/** Names the open section or the chosen area, with its prices. */
-export function showTitle({house, map, choice}) {
-  const part = map.open ?? choice.area;
-  const index = house.parts.indexOf(part) + 1;
+/** Names the open section, with its prices. */
+export function showTitle({house, map}) {
+  const part = map.open;
+  const index = house.sections.indexOf(part) + 1;
   if ($('jump').selectedIndex !== index) $('jump').selectedIndex = index;
-  $('offer').textContent = part ? house.offerText(part) : t('buy.map_help');
+  $('offer').textContent = part ? house.offerText(part) : t(map.showsAllSeats ? 'buy.pick_seats' : 'buy.map_help');
   $('back').hidden = !map.open && !map.view.zoomed;
 }
 

@@ -4,21 +4,16 @@ import {take} from './hold.js';
 import {buttons, fail, say, wake} from './page.js';
 import {buyPath} from './paths.js';
 import {sentences, t} from './text.js';
-import {time} from './words.js';
 
 // How the buyer came back from the bank: made, cancelled, or null.
 const cameBack = new URLSearchParams(location.search).get('payment');
 const patience = 7000; // milliseconds until the page explains a slow bank
 
-let bankAsked = ''; // when the order asks the bank; set once, so that the text stays the same
-
-const timeIn = (seconds) => seconds > 0 && time(Date.now() + 1000 * seconds);
-const heldUntil = (until) => until && t('order.held_until', {time: until});
 const paymentIn = (order, state) => order.payments?.find((p) => p.attempt === order.attempt && p.state === state);
 
 /** There is no payment yet, or the last one failed: the seats are still held. */
 export function showPending(order) {
-  const held = heldUntil(timeIn(order.hold_until_in_s));
+  const held = order.hold_until_in_s > 0 && t('order.still_held');
   if (order.attempts_left === 0) {
     fail(t('order.failed'), sentences(t('order.not_charged'), t('problem.too-many-attempts'), held));
     return buttons([[t('order.book_again'), () => bookAgain(order)], ...waysOut(order)]);
@@ -41,11 +36,9 @@ export function showPaying(order) {
     say(t('order.confirming'), t('order.safe'), {busy: true});
     return buttons([]);
   }
-  bankAsked ||= timeIn(order.paying_until_in_s);
   const last = order.attempts_left === 0 && t('order.last_try');
-  const check = bankAsked && t('order.check_at', {time: bankAsked});
-  if (cameBack === 'cancelled') say(t('order.unpaid'), sentences(heldUntil(bankAsked), last));
-  else say(t('order.waiting'), sentences(t('order.waiting_lead'), check, last), {busy: true});
+  if (cameBack === 'cancelled') say(t('order.unpaid'), sentences(t('order.still_held'), last));
+  else say(t('order.waiting'), sentences(t('order.waiting_lead'), last), {busy: true});
   return buttons([[t(cameBack === 'cancelled' ? 'order.pay' : 'order.to_bank'), bank], ...waysOut(order)]);
 }
 

@@ -46,10 +46,10 @@ export function makeToolbar(picker, getMap) {
     makeButton(t('buy.zoom_out'), '−', () => getMap().view.zoom(1 / 1.8)),
     makeButton(t('buy.zoom_in'), '+', () => getMap().view.zoom(1.8)));
   const update = () => {
-    const {open, view} = getMap();
+    const {open, view, showsAllSeats} = getMap();
     const index = sections.findIndex((section) => section === open) + 1;
     if (jump.selectedIndex !== index) jump.selectedIndex = index;
-    offer.textContent = open ? house.offerText(open) : t('buy.map_help');
+    offer.textContent = open ? house.offerText(open) : t(showsAllSeats ? 'buy.pick_seats' : 'buy.map_help');
     back.hidden = !open && !view.zoomed;
   };
   return {node, update};

@@ -64,7 +64,7 @@ export class Picker {
       moved: toolbar.update,
       chosen: (/** @type {string} */ label) => Boolean(this.selection.findSeat(label)),
       mine: () => this.selection.seats.map((item) => item.seat),
-      standing: () => this.house.areas.find((area) => this.selection.countUnits(area.id)),
+      standing: (/** @type {Part} */ area) => this.selection.countUnits(area.id) > 0,
       wanted: () => true,
       signal: this.#host.signal,
     });
