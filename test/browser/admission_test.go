@@ -5,6 +5,7 @@ package browser
 import (
 	"encoding/json"
 	"fmt"
+	"net/http/httptest"
 	"testing"
 	"time"
 
@@ -65,7 +66,7 @@ func TestShopChoice(t *testing.T) {
 	for name, test := range map[string]func(*testing.T, demoInfo, *fan){
 		"list": testAdmissionList, "mixed": testSeatsWithAreas, "code": testCodeForTwo, "hall": testSmallHall,
 		"checkout": testCheckoutForm, "shortage": testSoldOutArea, "soldout": testSoldOutEvent,
-		"cancelled": testCancelledEvent,
+		"cancelled": testCancelledEvent, "noscript": testAreasWithoutJavaScript,
 	} {
 		t.Run(name, func(t *testing.T) { test(t, demo, newFan(t, chromium, name, 390)) })
 	}
@@ -98,9 +99,27 @@ func testAdmissionList(t *testing.T, demo demoInfo, f *fan) {
 	f.checkWithAxe("a list in Arabic")
 }
 
+func testAreasWithoutJavaScript(t *testing.T, demo demoInfo, f *fan) {
+	const quantity = `[value=%q] + input + label input`
+	f.scriptless = true
+	startFestival(t, demo, "forms")
+	site := httptest.NewServer(startSiteProxy(t, "--room", "", "--event", "forms", "--api", demo.API[0]))
+	t.Cleanup(site.Close)
+	f.do("open the form", withoutJavaScript(), chromedp.Navigate(site.URL+"/buy/"))
+	f.expectText(".plain form", "Weekend · Full pass · €110.00")
+	f.do("want too many", typeText(fmt.Sprintf(quantity, "Friday"), "5"), typeText(fmt.Sprintf(quantity, "Weekend"), "1"),
+		click(".plain .primary"), visible(".notice.bad"))
+	f.checkWithAxe("general admission without JavaScript")
+	f.do("want fewer", chromedp.Focus(chromedp.CSS(fmt.Sprintf(quantity, "Friday"))), chromedp.KeyEvent(kb.ArrowDown),
+		click(".plain .primary"), visible(".plain li"))
+	if held := texts(f, ".plain li"); len(held) != 5 {
+		t.Errorf("the hold has %q, want four tickets for Friday and a pass", held)
+	}
+}
+
 func testSeatsWithAreas(t *testing.T, demo demoInfo, f *fan) {
 	f.openMap(startClubShop(t, demo, "mixed", nil))
-	pressEnter(f, `[data-area="PIT"]`)
+	f.do("choose the area on the map", chromedp.Focus(chromedp.CSS(`[data-area="PIT"]`)), chromedp.KeyEvent(" "))
 	f.expectText("#summary", "1 ticket · Dance floor €15.00")
 	f.checkLayout("the focus on the stepper, and no offer of seats that would replace the choice",
 		`document.activeElement.matches('#areas [data-step]') && !shown('#find').length && one('#best').inert`)
@@ -115,8 +134,8 @@ func testSeatsWithAreas(t *testing.T, demo demoInfo, f *fan) {
 func testCodeForTwo(t *testing.T, demo demoInfo, f *fan) {
 	shop := startClubShop(t, demo, "code", nil)
 	shop.callAsOperator(t, "POST", "/v1/events/code/codes",
-		`{"name":"pair","codes":["PAIR-2035"],"terms":{"uses":2,"discount":{"percent":20}}}`)
-	f.do("follow the link", chromedp.Navigate(shop.Site+"/buy/#code=PAIR-2035"), visible(".seat"))
+		`{"name":"pair","codes":["PAIR-OFFER-2035"],"terms":{"uses":2,"discount":{"percent":20}}}`)
+	f.do("follow the link", chromedp.Navigate(shop.Site+"/buy/#code=PAIR-OFFER-2035"), visible(".seat"))
 	f.expectText(`.chip[value="Front"]`, "€40.00 instead of €50.00")
 	f.expectText("#areas", "€12.00 instead of €15.00")
 	pressEnter(f, `[data-seat="L-1-A-1"]`, `[data-seat="L-1-A-2"]`, `[data-seat="L-1-A-3"]`)
@@ -133,8 +152,13 @@ func testCodeForTwo(t *testing.T, demo demoInfo, f *fan) {
 }
 
 func testSmallHall(t *testing.T, demo demoInfo, f *fan) {
-	const hall = "section,row,seats,category,capacity\nParkett,A,10,Front,\nParkett,B,10,Front,\nParkett,C,10,Back,\n" +
-		"Parkett,D,10,Back,\nEmpore,A,8,Back,\nEmpore,B,8,Back,\nStehplatz,,,Floor,120\n"
+	hall := "section,row,seat,category,capacity\nStehplatz,,,Floor,120\n"
+	for i := range 40 {
+		hall += fmt.Sprintf("Parkett,%c,%d,%s,\n", 'A'+i/10, 1+i%10, []string{"Front", "Back"}[i/20])
+	}
+	for i := range 16 {
+		hall += fmt.Sprintf("Empore,%c,%d,Back,\n", 'A'+i/8, 1+i%8)
+	}
 	f.openMap(startClubShop(t, demo, "hall", map[string]any{"chart": demo.uploadChart(t, []byte(hall))}))
 	for _, screen := range screenProfiles[:2] {
 		f.setScreen(screen)

@@ -171,7 +171,6 @@ func TestEmbeddedMap(t *testing.T) {
 	f.expectInside("first", ".frame", "You can buy up to 3 tickets.")
 
 	// The second map has its own selection, and loses the seat that the first one holds.
-	f.clickInside("second", `[data-section="L-1"]`)
 	f.clickInside("second", `[data-seat="L-1-A-3"]`)
 	f.clickInside("second", `[data-seat="L-1-A-4"]`)
 	f.expectItems("second", `[{"seat":"L-1-A-3","type":"adult"},{"seat":"L-1-A-4","type":"adult"}]`)

@@ -69,9 +69,10 @@ func testSoldOutEvent(t *testing.T, demo demoInfo, f *fan) {
 // testCancelledEvent cancels an event while its checkout, an order, a ticket and a transfer are open.
 func testCancelledEvent(t *testing.T, demo demoInfo, buyer *fan) {
 	shop := startClubShop(t, demo, "cancelled", nil)
+	buyer.setScreen(screenProfiles[0])
 	buyer.orderBestSeats(shop)
 	buyer.do("pay", click(`button[value="success"]`), visible(".ticket img"))
-	friend := newFan(t, buyer.ctx, "friend", 390)
+	friend := newFan(t, buyer.ctx, "friend", 0)
 	friend.do("accept a ticket", chromedp.Navigate(buyer.offerTicket()), visible(".ticket .seat"),
 		click("#buttons .primary"), visible(".ticket img"))
 	link := friend.offerTicket()

@@ -39,8 +39,8 @@ class Row {
     this.type = type;
     const name = dotted(area.title, host.house.types.length > 1 && typeName(type.name));
     this.#stepper = makeStepper(name, (by) => this.#step(by));
-    this.#wait = make('button',
-      {type: 'button', className: 'button quiet', ariaLabel: dotted(t('sale.wait'), name), onclick: () => this.select()},
+    const ariaLabel = dotted(t('sale.wait'), name);
+    this.#wait = make('button', {type: 'button', className: 'button quiet', ariaLabel, onclick: () => this.select()},
       t('sale.wait'));
     const days = daysText(host.event(), type.name);
     /** @type {HTMLElement} */
@@ -90,8 +90,7 @@ export class AreaList {
     for (const area of house.areas.filter(({category}) => house.sold.has(category))) {
       const types = house.typesOf(area.category);
       const badge = make('span', 'badge');
-      const heading = make('div', 'name', house.sections.length && swatch(house.categories[area.category]),
-        make('h3', '', area.title), badge);
+      const heading = make('div', 'name', swatch(house.categories[area.category]), make('h3', '', area.title), badge);
       const single = types.length === 1;
       const rows = types.map((type) => new Row(host, area, type, [single && heading,
         (!single || type !== house.types[0]) && make('span', 'type', typeName(type.name))]));

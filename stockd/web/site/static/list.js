@@ -13,7 +13,7 @@ const shown = new Map(); // ticket → its shown content and its element
 export async function showTickets(all, at) {
   const valid = all.filter((ticket) => ticket.state === 'valid');
   const next = await Promise.all([...new Set([...valid, ...all])].map(async (ticket) => {
-    const text = JSON.stringify({...ticket, offer: ticket.offer?.id});
+    const text = JSON.stringify({...ticket, offer: ticket.offer?.id, svg_text: null}); // only the first list has it
     const before = shown.get(ticket.id);
     if (before?.text === text) return before;
     const changed = (instead) => at.changed(ticket, instead);

@@ -47,7 +47,7 @@ async function follow(id) {
     if (acted) focusOn(ticket.id);
     acted = false;
     if (ticket.state === 'valid') buttons(ways, [[t('ticket.print'), () => print()]]);
-    else buttons([toEvent]);
+    else buttons([!event.cancelled_at && toEvent]);
     await nap(ticket.offer ? offerPatience : Infinity);
     ticket = await readAgain(read);
   }

@@ -28,5 +28,6 @@ export type House = Omit<HouseClass, 'parts' | 'areas' | 'seats' | 'typesOf'> & 
   areas: Part[],
   seats: Map<string, Seat>,
   categories: {index: number, name: string, color: string}[],
+  types: TicketType[],
   typesOf(category: number): TicketType[],
 };
