@@ -179,7 +179,8 @@ func testCheckoutForm(t *testing.T, demo demoInfo, f *fan) {
 	f.do("hold seats", click("#find"))
 	f.do("mistype the address", append(fillBuyerForm("fest@example"), click(".billing summary"),
 		typeText(`[name="company"]`, "Acme"), chromedp.Reload(), visible("#held"), visible(`[name="company"]`))...)
-	if got := eval[string](f, `[...new FormData(document.forms.buyer).values()].join()`); got != "Ada,fest@example,Acme,,," {
+	const fields = `["name", "email", "company"].map((name) => document.forms.buyer.elements[name].value).join()`
+	if got := eval[string](f, fields); got != "Ada,fest@example,Acme" {
 		t.Errorf("after a reload the form has %q", got)
 	}
 	eval[any](f, `void (document.forms.buyer.company.value = '')`)

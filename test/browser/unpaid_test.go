@@ -34,6 +34,7 @@ func TestUnpaid(t *testing.T) {
 func (f *fan) orderBestSeats(shop demoInfo) {
 	f.t.Helper()
 	f.do("take seats", chromedp.Navigate(shop.Site+"/buy/"), visible("#best"), click("#find"), visible("#held"))
+	eval[any](f, `void document.forms.buyer.reset()`) // the form keeps the input of an unpaid order
 	f.do("go to the bank", typeText(`[name="name"]`, "Ada"), typeText(`[name="email"]`, "ada@example.org"),
 		click("#pay"), visible("button.pay"))
 }
@@ -112,8 +113,8 @@ func testLastPaymentAttempt(t *testing.T, shop demoInfo, ben *fan) {
 	if held := texts(ben, "#held-items .cost"); len(held) != 1 || held[0] != "2 × €50.00" {
 		t.Errorf("the hold has %q, the order had %q", held, places)
 	}
-	ben.do("pay", typeText(`[name="name"]`, "Ben"), typeText(`[name="email"]`, "ben@example.org"), click("#pay"),
-		visible("button.pay"), click(`button[value="success"]`), visible(".ticket img"))
+	ben.do("pay with the details that the form has kept", click("#pay"), visible("button.pay"),
+		click(`button[value="success"]`), visible(".ticket img"))
 }
 
 // testOrdersFromCookies finds an order and a transferred ticket after the browser's local storage is cleared.
