@@ -2900,6 +2900,9 @@ components:
         face: {$ref: '#/components/schemas/Amount'}
         fee: {$ref: '#/components/schemas/Amount'}
         tax: {$ref: '#/components/schemas/Amount'}
+        list_face: {description: 'The face before the discount of a sale code. Omitted if 0, or without a discount.', $ref: '#/components/schemas/Amount'}
+        list_fee: {description: 'The fee before the discount of a sale code. Omitted if 0, or without a discount.', $ref: '#/components/schemas/Amount'}
+        list_tax: {description: 'The tax before the discount of a sale code. Omitted if 0, or without a discount.', $ref: '#/components/schemas/Amount'}
         tax_rate: {$ref: '#/components/schemas/TaxRate'}
         fee_tax_rate: {$ref: '#/components/schemas/TaxRate'}
         fee_tax: {type: integer, format: int64, minimum: 0, description: 'With tax rates: the part of tax that is on the fee.'}
@@ -3309,6 +3312,15 @@ components:
         cancelled_at: {description: It does not take place., $ref: '#/components/schemas/Time'}
         recognised_at: {description: It took place; its revenue was recognised., $ref: '#/components/schemas/Time'}
         capacity: {type: integer}
+        general_admission: {type: boolean, description: 'The event has only areas, and no seats.'}
+        areas:
+          type: array
+          description: The general admission areas. A sale of goods has `stock` instead.
+          items:
+            type: object
+            additionalProperties: false
+            required: [id, name, category]
+            properties: {id: {type: string}, name: {type: string}, category: {type: string}}
         unsold: {description: 'Further places, which are not sold: their category has no price.', type: integer}
 
     AllocationAccess: {type: string, description: 'Who may buy. API keys may buy from all but `nobody`, when they name the allocation.', enum: [everybody, code, key, nobody]}
@@ -3411,6 +3423,9 @@ components:
               face: {$ref: '#/components/schemas/Amount'}
               fee: {$ref: '#/components/schemas/Amount'}
               tax: {$ref: '#/components/schemas/Amount'}
+              list_face: {description: 'The face before the discount of a sale code. Omitted if 0, or without a discount.', $ref: '#/components/schemas/Amount'}
+              list_fee: {description: 'The fee before the discount of a sale code. Omitted if 0, or without a discount.', $ref: '#/components/schemas/Amount'}
+              list_tax: {description: 'The tax before the discount of a sale code. Omitted if 0, or without a discount.', $ref: '#/components/schemas/Amount'}
               currency: {$ref: '#/components/schemas/Currency'}
         sections:
           type: array
@@ -4335,6 +4350,7 @@ components:
         free_estimate_s: {type: integer, description: 'all-held: when some may come back.', minimum: 0}
         position: {type: integer, description: 'With a pass, when nothing can be had: the place among those who ask for returned tickets; 1 is the first.', minimum: 1}
         next_ask_s: {type: integer, description: 'Beside position: after how many seconds to send the hold again. Whoever does not for 30 seconds loses the place.', minimum: 1}
+        cancelled_at: {description: 'ticket-refused, for an offer: its event was cancelled.', $ref: '#/components/schemas/Time'}
         free: {type: integer, description: Places that could move.}
         least_capacity: {type: integer, description: The lowest capacity that the area can have now.}
         shortages:

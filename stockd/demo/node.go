@@ -81,7 +81,7 @@ func (d *Demo) startNode(i int) (*child, error) {
 		// Enable sandbox payments, and raise the rate limits because all simulated buyers of a load test share one IP
 		// address.
 		"lanes":   "1", // fewer, larger batches, because everything shares one machine
-		"sandbox": "true", "reads_per_second": "1000.0", "writes_per_second": "1000.0", "payment_deadline": quote("5m"),
+		"sandbox": "true", "reads_per_second": "1000.0", "writes_per_second": "1000.0",
 	}
 	maps.Copy(settings, d.mail.settings)
 	maps.Copy(settings, d.options.NodeSettings(i))

@@ -139,6 +139,9 @@ func (p *orderPage) show(ctx context.Context, o *orderView) error {
 	if o.State == "issued" {
 		steps = append(steps, func() error { return p.loadTickets(ctx) })
 	}
+	if o.State == "expired" || o.State == "cancelled" {
+		_ = p.tab.download(ctx, shop.EventPath(o.Event)+"/availability") // decides whether the page offers other seats
+	}
 	return concurrently(steps...)
 }
 

@@ -35,6 +35,7 @@ type event struct {
 	Prices      []price   `json:"prices"`
 	Mail        bool      `json:"mail"`
 	Goods       bool      `json:"goods"`
+	Areas       []area    `json:"areas"`
 	NoSeats     bool      `json:"general_admission"`
 	State       string    `json:"state"`
 	CancelledAt string    `json:"cancelled_at"`
@@ -47,7 +48,10 @@ type event struct {
 	Others []event `json:"-"`
 }
 
-type price struct{ Face, Fee, Tax int64 }
+type price struct {
+	Category, Type string
+	Face, Fee, Tax int64
+}
 
 // Over reports whether the sale has ended.
 func (e event) Over() bool { return e.State == "closed" || e.CancelledAt != "" }

@@ -12,11 +12,11 @@ import (
 
 const (
 	quantityMax     = 8  // tickets per type
-	formTypesMax    = 32 // ticket types per form
+	formFieldsMax   = 64 // quantities per form
 	defaultQuantity = 2  // preselected tickets of the first type
 )
 
-// seatForm holds the fields of the form that requests the best available seats.
+// seatForm holds the fields of the form that requests the best available seats, or general admission.
 type seatForm struct {
 	Party      []ticketCount
 	Accessible bool // the party needs one wheelchair space
@@ -24,6 +24,7 @@ type seatForm struct {
 
 // ticketCount is the quantity of one ticket type. An empty Type means the event's first type.
 type ticketCount struct {
+	Area string // empty for seats
 	Type string
 	N    int
 }
@@ -43,21 +44,30 @@ func (v view) Wish() seatForm {
 
 // Wish returns the submitted seat form, or the default one if none was submitted.
 func (p plainPage) Wish() seatForm {
-	if p.form.Party == nil {
+	if p.form.Party == nil || p.form.Party[0].Area != "" {
 		return p.view.Wish()
 	}
 	return p.form
 }
 
+// Submitted returns an empty form, because a view has none.
+func (view) Submitted() seatForm { return seatForm{} }
+
+// Submitted returns the submitted form.
+func (p plainPage) Submitted() seatForm { return p.form }
+
 // parseSeatForm parses the submitted form. Empty or invalid quantities count as 0.
 func parseSeatForm(r *http.Request) seatForm {
 	w := seatForm{Accessible: r.PostFormValue("accessible") != ""}
-	types, numbers := r.PostForm["type"], r.PostForm["quantity"]
-	for i, text := range numbers[:min(len(numbers), formTypesMax)] {
+	areas, types, numbers := r.PostForm["area"], r.PostForm["type"], r.PostForm["quantity"]
+	for i, text := range numbers[:min(len(numbers), formFieldsMax)] {
 		n, _ := strconv.Atoi(text)
 		w.Party = append(w.Party, ticketCount{N: min(max(n, 0), quantityMax)})
 		if i < len(types) {
 			w.Party[i].Type = types[i]
+		}
+		if i < len(areas) {
+			w.Party[i].Area = areas[i]
 		}
 	}
 	return w
@@ -72,6 +82,9 @@ func (w seatForm) size() (n int) {
 
 // body returns the body of the API request that creates the hold.
 func (w seatForm) body() map[string]any {
+	if items := w.areaItems(); items != nil {
+		return map[string]any{"items": items}
+	}
 	best := map[string]any{"quantity": w.size()}
 	var types []string
 	for _, t := range w.Party {

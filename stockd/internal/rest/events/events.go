@@ -12,6 +12,7 @@ import (
 	"ticketrush/stockd/internal/rest"
 	"ticketrush/stockd/internal/rest/problem"
 	"ticketrush/stockd/node"
+	"ticketrush/stockd/stock"
 )
 
 type priceRow struct {
@@ -21,6 +22,7 @@ type priceRow struct {
 	Fee      int64  `json:"fee"`
 	Tax      int64  `json:"tax"`
 	ratesRow
+	stock.ListPrice
 }
 
 type eventDoc struct {
@@ -59,6 +61,8 @@ type eventDoc struct {
 	ExternalInvoices bool       `json:"external_invoices"`
 	ExternalMail     bool       `json:"external_mail"`
 
+	admissionDoc
+
 	BoxOfficeState string `json:"box_office_state"`
 	BoxOfficeUntil string `json:"box_office_until,omitempty"`
 
@@ -88,6 +92,7 @@ func (s *Server) eventDoc(ev *rest.Event) eventDoc {
 		doc.Chart, doc.Mail = rest.PrefixChart+ev.ChartID.String(), s.Mail != nil
 	}
 	doc.Capacity, doc.Unsold = totalCapacity(ev)
+	doc.admissionDoc = newAdmissionDoc(ev)
 	desk := ev.ForBoxOffice()
 	doc.BoxOfficeState = desk.SaleState(s.Now())
 	for text, at := range map[*string]time.Time{
@@ -105,7 +110,7 @@ func (s *Server) eventDoc(ev *rest.Event) eventDoc {
 	}
 	for _, t := range ev.Tiers {
 		doc.Prices = append(doc.Prices, priceRow{rest.NameAt(ev.Categories, t.Category), rest.NameAt(ev.Types, t.Type),
-			t.Face, t.Fee, t.Tax, newRatesRow(t)})
+			t.Face, t.Fee, t.Tax, newRatesRow(t), t.List})
 	}
 	return doc
 }

@@ -8,6 +8,8 @@ import {explain, list, money, typeName} from './words.js';
 
 const {event} = document.body.dataset;
 const storeKey = `code_of_${event}`;
+let usesLeft = Infinity;
+let perBuyer = Infinity;
 const linked = () => new URLSearchParams(location.hash.slice(1)).get('code');
 
 /** Headers take ASCII only; mail programs make long dashes of short ones. */
@@ -59,13 +61,27 @@ async function skipLine(click) {
   }
 }
 
+/** The most tickets that the code allows in one hold; Infinity without a code. */
+export const codeLimit = () => Math.min(usesLeft, perBuyer);
+
+function show(opens) {
+  usesLeft = opens.left ?? Infinity;
+  perBuyer = opens.terms.per_buyer || Infinity;
+  say(opensText(opens));
+}
+
+/** Reloads the code's remaining uses, which include those of the visitor's own hold. */
+export async function refreshCode() {
+  if (usesLeft < Infinity) await check(always['X-Sale-Code']).then(show, () => {});
+}
+
 async function use(code) {
   $('sale-code-text').value = code;
   $('sale-code-remove').hidden = false;
   try {
     const opens = await check(code);
     Object.assign(always, header(code));
-    say(opensText(opens));
+    show(opens);
     if (opens.terms.places) $('buy')?.addEventListener('click', skipLine);
   } catch (problem) {
     say(`${explain(problem)} ${t('code.without')}`);

@@ -3,6 +3,7 @@
 // HttpOnly cookie.
 import {accountHeader, signInAt} from './account.js';
 import {needCookies, post} from './api.js';
+import {watchCancellation} from './cancellation.js';
 import {$, make} from './dom.js';
 import {ticketText} from './face.js';
 import {buttons, eventOf, fail, say, toEvent} from './page.js';
@@ -22,8 +23,16 @@ const refusals = {
   order: ['site.failed', 'accept.blocked'],
 };
 
+function showCancelled() {
+  $('tickets').replaceChildren();
+  $('form').hidden = true;
+  say(t('sale.cancelled_title'), t('sale.refund_all'));
+  buttons([]);
+}
+
 /** Says why there is no ticket, and asks for another code. */
 function refuse(problem) {
+  if (problem.body?.cancelled_at) return showCancelled();
   $('tickets').replaceChildren();
   const words = refusals[problem.body?.reason];
   $('form').hidden = true;
@@ -62,6 +71,8 @@ async function look(text) {
   code ??= offered.offer.code;
   $('form').hidden = true;
   const event = await eventOf(offered.event);
+  if (event.cancelled_at) return showCancelled();
+  watchCancellation(offered.event, showCancelled);
   $('tickets').replaceChildren(make('li', 'ticket', ticketText(offered, event)));
   const lead = t('accept.lead', {date: day(offered.offer.expires_at, event)});
   say(t('accept.title'), sentences(lead, offered.names === 'required' && t('accept.name')));
