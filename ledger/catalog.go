@@ -55,6 +55,7 @@ type Event struct {
 	About        About
 	Settings     EventSettings
 	TypeAccess   []string      // access rule of each ticket type; empty: unrestricted
+	TypeDays     []int64       // bit mask of the days on which each ticket type is valid; empty: unrestricted
 	Terms        int32         // number of changes to its terms
 	Former       []FormerTerms // the earlier terms, oldest first; loaded with Tiers
 	Tiers        []Tier
@@ -158,7 +159,7 @@ func (l *DB) EventInsert(ctx context.Context, e Event, seats []SeatInfo) (id sto
 			TimeZone: e.TimeZone, EndsAt: nullTime(e.EndsAt), SalesUntil: nullTime(e.SalesUntil),
 			Description: e.About.Description, DoorsBeforeS: int32(e.About.DoorsBefore / time.Second),
 			TypeAccess: e.TypeAccess, Goods: e.Settings.Goods, KeyHolds: e.Settings.KeyHolds,
-			ExternalInvoices: e.Settings.ExternalInvoices, ExternalMail: e.Settings.ExternalMail,
+			ExternalInvoices: e.Settings.ExternalInvoices, ExternalMail: e.Settings.ExternalMail, TypeDays: e.TypeDays,
 		}); err != nil {
 			return err
 		}
@@ -280,7 +281,7 @@ func (l *DB) EventsBeside(ctx context.Context, ids []int32, known func(id uuid.U
 			CancelledAt: r.CancelledAt.Time, RecognisedAt: r.RecognisedAt.Time,
 			TimeZone: r.TimeZone, EndsAt: r.EndsAt.Time, SalesUntil: r.SalesUntil.Time,
 			About:      About{r.Description, r.Picture, time.Duration(r.DoorsBeforeS) * time.Second},
-			TypeAccess: r.TypeAccess, Terms: r.Terms,
+			TypeAccess: r.TypeAccess, TypeDays: r.TypeDays, Terms: r.Terms,
 			Settings: EventSettings{r.Goods, r.KeyHolds, r.ExternalInvoices, r.ExternalMail},
 		})
 	}

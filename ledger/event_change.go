@@ -91,7 +91,7 @@ func (e *Event) updateParams() db.EventUpdateParams {
 		Picture: e.About.Picture, DoorsBeforeS: int32(e.About.DoorsBefore / time.Second), TimeZone: e.TimeZone,
 		OpensAt: nullTime(e.OpensAt), EndsAt: nullTime(e.EndsAt), SalesUntil: nullTime(e.SalesUntil),
 		RefundsUntil: nullTime(e.RefundsUntil), TypeAccess: e.TypeAccess, KeyHolds: e.Settings.KeyHolds,
-		ExternalInvoices: e.Settings.ExternalInvoices, ExternalMail: e.Settings.ExternalMail,
+		ExternalInvoices: e.Settings.ExternalInvoices, ExternalMail: e.Settings.ExternalMail, TypeDays: e.TypeDays,
 		HoldTtlS: int32(e.HoldTTL / time.Second), MaxHoldTtlS: int32(e.MaxHoldTTL / time.Second),
 		LimitTid: e.Limits[stock.DimensionTid], LimitAccount: e.Limits[stock.DimensionAccount],
 		LimitDocument: e.Limits[stock.DimensionDocument], MoreLimits: e.Limits[firstExtraLimit:],

@@ -32,7 +32,7 @@ var moneyTables = map[string]moneyTable{
 			`uid slug name chart state starts_at hold_ttl_s max_hold_ttl_s limit_tid limit_account limit_document room
 			ver created_at refunds_until cancelled_at time_zone ends_at sales_until more_limits closed_at description
 			doors_before_s external_invoices external_mail goods key_holds opens_at picture recovery_paused terms
-			type_access venue`: "a setting of the sale"}},
+			type_access type_days venue`: "a setting of the sale"}},
 	"orders": {row: `state = order_state('issued')`, names: `id`, insert: `id = gen_random_uuid(), hold = id`,
 		exempt: map[string]string{"buyer_ref client_ip metadata": erasable,
 			"reference created_at updated_at": informational, "hold ver hold_until paying_until ask_at": workflow}},

@@ -29,13 +29,14 @@ SELECT id, uid, name, digest, body, organisers FROM ledger.charts WHERE uid = @u
 INSERT INTO ledger.events(uid, slug, name, chart, state, opens_at, starts_at, venue, currency, room, hold_ttl_s,
     max_hold_ttl_s, limit_tid, limit_account, limit_document, more_limits, refunds_until, organiser,
                           time_zone, ends_at, sales_until, description, doors_before_s, type_access,
-    goods, key_holds, external_invoices, external_mail)
+    goods, key_holds, external_invoices, external_mail, type_days)
 VALUES (@uid, @slug, @name, @chart, @state, sqlc.narg(opens_at), sqlc.narg(starts_at), @venue, @currency, @room,
     @hold_ttl_s,
     @max_hold_ttl_s, @limit_tid, @limit_account, @limit_document, @more_limits::int[], sqlc.narg(refunds_until),
     nullif(@organiser::text, ''),
         @time_zone, sqlc.narg(ends_at), sqlc.narg(sales_until), @description, @doors_before_s,
-        coalesce(@type_access::text[], '{}'), @goods, @key_holds, @external_invoices, @external_mail)
+        coalesce(@type_access::text[], '{}'), @goods, @key_holds, @external_invoices, @external_mail,
+        coalesce(@type_days::bigint[], '{}'))
 RETURNING id;
 
 -- Returns each event with the ID of the transaction that last wrote its row.
@@ -47,7 +48,7 @@ SELECT id, uid, slug, name, chart, state, ver, opens_at, starts_at, venue, curre
     limit_tid, limit_account, limit_document, more_limits, refunds_until,
        coalesce(organiser, '')::text AS organiser, cancelled_at, recognised_at, time_zone, ends_at, sales_until,
        description, picture, doors_before_s, type_access, terms, goods, key_holds, external_invoices, external_mail,
-       closed_at
+       closed_at, type_days
   FROM ledger.events WHERE id = ANY (@ids::int[]) ORDER BY id;
 
 -- name: SectionInsert :exec

@@ -15,6 +15,7 @@ UPDATE ledger.events e SET state = @state, name = @name, venue = @venue, descrip
        limit_account = @limit_account, limit_document = @limit_document, more_limits = @more_limits::int[],
        type_access = coalesce(@type_access::text[], '{}'), key_holds = @key_holds,
        external_invoices = @external_invoices, external_mail = @external_mail,
+       type_days = coalesce(@type_days::bigint[], '{}'),
        closed_at = CASE WHEN @state = 'closed' THEN coalesce(e.closed_at, clock_timestamp()) END, ver = e.ver + 1
  WHERE e.id = @id AND e.ver = @ver RETURNING e.ver;
 

@@ -43,6 +43,8 @@ type Event struct {
 	Categories  []string     `json:"categories"`
 	Types       []string     `json:"types"`  // ticket types; the first is the default
 	Access      []TypeAccess `json:"access"` // the restricted ticket types; only for API keys
+	// Days holds the local dates of the ticket types that are limited to some days.
+	Days map[string][]string `json:"days"`
 	// Changes lists the fields that ChangeEvent has changed.
 	Changes []struct{ Member, From, To string } `json:"changes"`
 

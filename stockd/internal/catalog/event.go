@@ -38,6 +38,7 @@ type Event struct {
 	Categories, Types []string // names, indexed by Tier.Category and Tier.Type
 	About             ledger.About
 	TypeAccess        []string      // access rule for each of Types; empty means unrestricted
+	TypeDays          []int64       // days of each of Types; see DaysOfType
 	Former            []FormerTerms // indexed by stock.Terms.Version; the current version is len(Former)
 	Tiers             []Tier
 	Segments          []Segment // Segments[i].No == i+1

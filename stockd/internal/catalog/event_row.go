@@ -21,7 +21,7 @@ func (e *Event) withRow(row *ledger.Event) *Event {
 	updated.TimeZone, updated.Currency, updated.Limits = row.TimeZone, row.Currency, row.Limits
 	updated.HoldTTL, updated.MaxTTL, updated.RefundsUntil = row.HoldTTL, row.MaxHoldTTL, row.RefundsUntil
 	updated.CancelledAt, updated.RecognisedAt = row.CancelledAt, row.RecognisedAt
-	updated.About, updated.TypeAccess = row.About, row.TypeAccess
+	updated.About, updated.TypeAccess, updated.TypeDays = row.About, row.TypeAccess, row.TypeDays
 	updated.Settings, updated.ClosedAt = row.Settings, row.ClosedAt
 	return &updated
 }

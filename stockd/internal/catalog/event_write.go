@@ -38,6 +38,7 @@ type NewEvent struct {
 	AreaShare  int32
 	Types      []string
 	TypeAccess []string     // access rule for each of Types; empty means unrestricted
+	TypeDays   []int64      // days of each of Types; see Event.DaysOfType
 	About      ledger.About // without an image
 	Tiers      []Tier
 	OnSale     bool // false creates a draft
@@ -98,7 +99,7 @@ func (in *NewEvent) toRow(c *storedChart) (row ledger.Event, seats []ledger.Seat
 		SectionName: map[string]string{},
 		TimeZone:    in.TimeZone, EndsAt: in.EndsAt, SalesUntil: in.SalesUntil,
 		PartOf: stock.PartitionOf, About: in.About, TypeAccess: in.TypeAccess, ByOrganiser: in.ByOrganiser,
-		Settings: in.Settings,
+		Settings: in.Settings, TypeDays: in.TypeDays,
 	}
 	if in.OnSale {
 		row.State = "on_sale"
@@ -182,7 +183,7 @@ func (m *Cache) UpdateEvent(ctx context.Context, e *Event, change ledger.EventCh
 		ID: e.Number, Ver: e.Version, State: e.State, Name: e.Name, Venue: e.Venue, About: e.About,
 		OpensAt: e.OpensAt, EndsAt: e.EndsAt, SalesUntil: e.SalesUntil, RefundsUntil: e.RefundsUntil,
 		TimeZone: e.TimeZone, HoldTTL: e.HoldTTL, MaxHoldTTL: e.MaxTTL, Limits: e.Limits, TypeAccess: e.TypeAccess,
-		Settings: e.Settings,
+		Settings: e.Settings, TypeDays: e.TypeDays,
 	}
 	var err error
 	if row.Tiers, err = validateTiers(e.Tiers, e.Categories, e.Types); err != nil {

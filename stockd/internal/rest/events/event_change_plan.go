@@ -6,6 +6,7 @@ import (
 	"reflect"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"ticketrush/ledger"
@@ -38,6 +39,7 @@ type EventChangeBody struct {
 	RefundsUntil *rest.OptionalTime `json:"refunds_until,omitempty"`
 	Types        []rest.Text        `json:"types,omitempty"`
 	Access       []rest.TypeAccess  `json:"access,omitempty"`
+	Days         daysByType         `json:"days,omitempty"`
 	Prices       []priceBody        `json:"prices,omitempty"`
 	RemovePrices []priceName        `json:"remove_prices,omitempty"`
 	Limits       *limitsBody        `json:"limits,omitempty"`
@@ -68,6 +70,7 @@ func (s *Server) planChange(ev *rest.Event,
 	b.changeTimes(next, &f)
 	b.changePrices(next, &f)
 	setAccess(next, b.Access, &f)
+	setDays(next, b.Days, &f)
 	setSettings(next, b.Holds, b.ExternalInvoices, b.ExternalMail, &f)
 	if b.Picture != nil {
 		change.Picture, next.About.Picture = readPicture(*b.Picture, &f)
@@ -200,6 +203,9 @@ func auditFields(ev *rest.Event) map[string]string {
 	for i, name := range ev.Types {
 		m["access/"+name] = ev.AccessOfType(i)
 	}
+	for name, dates := range daysDoc(ev) {
+		m["days/"+name] = strings.Join(dates, ", ")
+	}
 	for _, t := range ev.Tiers {
 		face, fee := t.Price().Amounts(t.TaxIncluded) // as the organiser has set them
 		price := money.Format(face, ev.Currency) + " " + ev.Currency
@@ -269,5 +275,6 @@ func (s *Server) changeWarnings(ev, next *rest.Event, b *EventChangeBody) (list 
 	if b.Access != nil || b.Prices != nil || b.RemovePrices != nil {
 		warnOfHidden(next, warn)
 	}
+	warnOfLostDays(ev, next, warn)
 	return list
 }

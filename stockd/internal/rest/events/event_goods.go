@@ -77,7 +77,7 @@ func (b *EventBody) checkGoods(f *problem.FieldErrors) {
 	rejectTicketFields(map[string]bool{
 		"chart": b.Chart != "", "categories": b.Categories != nil, "starts_at": b.StartsAt != nil,
 		"ends_at": b.EndsAt != nil, "doors_at": !b.DoorsAt.IsZero(), "types": b.Types != nil, "prices": b.Prices != nil,
-		"access": b.Access != nil,
+		"access": b.Access != nil, "days": b.Days != nil,
 	}, f)
 	if len(b.Stock) == 0 || len(b.Stock) > skusMax {
 		f.Add("/stock", "Must have 1 to %d SKUs, but has %d. More SKUs need further sales.", skusMax, len(b.Stock))
@@ -107,7 +107,7 @@ func (b *EventBody) checkGoods(f *problem.FieldErrors) {
 func (b *EventChangeBody) checkGoods(f *problem.FieldErrors) {
 	rejectTicketFields(map[string]bool{
 		"starts_at": b.StartsAt != nil, "ends_at": b.EndsAt != nil, "doors_at": b.DoorsAt != nil, "types": b.Types != nil,
-		"access": b.Access != nil, "remove_prices": b.RemovePrices != nil,
+		"access": b.Access != nil, "remove_prices": b.RemovePrices != nil, "days": b.Days != nil,
 	}, f)
 }
 

@@ -44,6 +44,7 @@ type EventBody struct {
 	Description rest.Text         `json:"description,omitempty"`
 	DoorsAt     time.Time         `json:"doors_at,omitzero"`
 	Access      []rest.TypeAccess `json:"access,omitempty"`
+	Days        daysByType        `json:"days,omitempty"`
 	Categories  []rest.Text       `json:"categories,omitempty"` // replaces Chart in a dry run
 
 	Stock            []stockBody `json:"stock,omitempty"` // makes it a sale of goods
@@ -105,7 +106,7 @@ func (want *newEvent) nodeRequest() node.NewEvent {
 		RefundsUntil: want.RefundsUntil,
 		Organiser:    want.Organiser, AreaShare: want.share, Types: want.Types, Tiers: want.Tiers,
 		OnSale: want.State == rest.StateOnSale, About: want.About, TypeAccess: want.TypeAccess,
-		ByOrganiser: want.byOrganiser, Settings: want.Settings,
+		ByOrganiser: want.byOrganiser, Settings: want.Settings, TypeDays: want.TypeDays,
 	}
 }
 
@@ -173,6 +174,7 @@ func (b *EventBody) apply(ev *newEvent) error {
 	ev.About.Description = b.Description.CheckLength("/description", 0, descriptionMax, &f)
 	setDoors(&ev.Event, b.DoorsAt, &f)
 	setAccess(&ev.Event, b.Access, &f)
+	setDays(&ev.Event, b.Days, &f)
 	ev.Settings.Goods = b.Stock != nil
 	setSettings(&ev.Event, b.Holds, b.ExternalInvoices, b.ExternalMail, &f)
 	if !ev.Settings.Goods {
@@ -253,6 +255,7 @@ func seconds(n *int64, otherwise int64) time.Duration {
 // when they handle a retry for an event that already exists, because earlier releases accepted such settings.
 func (s *Server) contradictions(ev *rest.Event) (f problem.FieldErrors) {
 	checkTimes(ev, &f)
+	checkDays(ev, &f)
 	if ev.Limits[stock.DimensionTid] > 0 && ev.Room == "" {
 		f.Add("/limits/tid", "Visitors cannot be identified without a room, so this limit has no effect. Name a room, or "+
 			"limit per account or document.")

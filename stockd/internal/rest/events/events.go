@@ -71,6 +71,7 @@ type eventDoc struct {
 	Picture     string              `json:"picture,omitempty"`
 	DoorsAt     string              `json:"doors_at,omitempty"`
 	Access      []rest.TypeAccess   `json:"access,omitempty"`
+	Days        daysByType          `json:"days,omitempty"`
 	Changes     []ledger.Difference `json:"changes,omitempty"` // set in the response to a change
 }
 
@@ -84,7 +85,7 @@ func (s *Server) eventDoc(ev *rest.Event) eventDoc {
 		Prices: make([]priceRow, 0, len(ev.Tiers)), HoldTTL: int64(ev.HoldTTL / time.Second),
 		MaxTTL: int64(ev.MaxTTL / time.Second),
 		Limits: limitsOf(ev), Organiser: ev.Organiser,
-		Description: ev.About.Description, Picture: picturePath(ev), Access: accessDocs(ev),
+		Description: ev.About.Description, Picture: picturePath(ev), Access: accessDocs(ev), Days: daysDoc(ev),
 		Goods: ev.Settings.Goods, Stock: stockRows(ev), Holds: whoHolds(ev),
 		ExternalInvoices: ev.Settings.ExternalInvoices, ExternalMail: ev.Settings.ExternalMail,
 	}
@@ -252,7 +253,7 @@ func sameEvent(ev *rest.Event, o *newEvent) bool {
 		ev.Currency == o.Currency && ev.Room == o.Room &&
 		at(ev.StartsAt) == at(o.StartsAt) && at(ev.OpensAt) == at(o.OpensAt) && ev.Organiser == o.Organiser &&
 		ev.HoldTTL == o.HoldTTL && ev.MaxTTL == o.MaxTTL &&
-		o.limits.matches(ev) && slices.Equal(ev.TypeAccess, o.TypeAccess) &&
+		o.limits.matches(ev) && slices.Equal(ev.TypeAccess, o.TypeAccess) && slices.Equal(ev.TypeDays, o.TypeDays) &&
 		slices.EqualFunc(ev.Types, o.Types, rest.SameText) && slices.Equal(tiers(ev.Tiers), tiers(o.Tiers))
 }
 
