@@ -126,7 +126,8 @@ var allowed = map[string][]string{
 	"stockd/node": {"stockd/owner", "stockd/stock", "stockd/returns", "stockd/chart", "stockd/cluster",
 		"client/transit", "ledger", "room", "client", "pass", "internal/pgconn", "internal/witness",
 		"internal/admission", "ledger/db", "stockd/internal/catalog"},
-	"stockd/internal/catalog": {"stockd/owner", "stockd/stock", "stockd/chart", "ledger", "ledger/db"},
+	"stockd/internal/catalog": {"stockd/owner", "stockd/stock", "stockd/chart", "ledger", "ledger/db",
+		"internal/ticketdays"},
 	"stockd/rooms": {"stockd/node", "stockd/owner", "stockd/stock", "ledger/batch", "ledger", "client", "room",
 		"room/draw", "room/host", "pass", "ledger/db", "internal/roommetrics"},
 	"stockd/api": {"ledger", "ledger/finance", "pass", "pass/account", "stockd/api/shed", "stockd/chart",
@@ -201,12 +202,15 @@ var allowed = map[string][]string{
 	"test/install":       {},
 	"test/containers":    {},
 	"internal/venuetime": {},
-	"test/bench/cmd":     {"test/bench"},
-	"scripts/summary":    {},
-	"scripts/notices":    {"stockd/ticket/paper/pdf"},
-	"test/packaging":     {},
-	"test/browser":       {},
-	"test/monitoring":    {},
+
+	"internal/ticketdays": {},
+
+	"test/bench/cmd":  {"test/bench"},
+	"scripts/summary": {},
+	"scripts/notices": {"stockd/ticket/paper/pdf"},
+	"test/packaging":  {},
+	"test/browser":    {},
+	"test/monitoring": {},
 	"test/sim": {"stockd/owner", "stockd/stock", "stockd/order/steps", "internal/witness",
 		"internal/placement"},
 	"test/sim/mutants":   {},
@@ -225,7 +229,8 @@ const registry = "stockd/config/providers.go"
 // pure packages use no network, database or clock, so that tests, recovery and the simulator can run them unchanged.
 var pure = []string{"pass", "pass/account", "room", "room/merkle", "room/draw", "room/openlog", "caddymodule/botfilter",
 	"ledger/journal", "stockd/stock", "stockd/chart", "stockd/owner", "stockd/order/steps", "stockd/returns",
-	"stockd/api/shed", "stockd/table", "stockd/textfile", "internal/jsonscan", "internal/witness", "internal/placement"}
+	"stockd/api/shed", "stockd/table", "stockd/textfile", "internal/jsonscan", "internal/witness", "internal/placement",
+	"internal/ticketdays"}
 
 // forbidden lists the import prefixes that pure packages must not use. net/netip is exempt, because it does no I/O.
 var forbidden = []string{"net", "database/sql", "os/exec", "github.com/caddyserver",

@@ -382,13 +382,14 @@ const EventInsert = `-- name: EventInsert :one
 INSERT INTO ledger.events(uid, slug, name, chart, state, opens_at, starts_at, venue, currency, room, hold_ttl_s,
     max_hold_ttl_s, limit_tid, limit_account, limit_document, more_limits, refunds_until, organiser,
                           time_zone, ends_at, sales_until, description, doors_before_s, type_access,
-    goods, key_holds, external_invoices, external_mail)
+    goods, key_holds, external_invoices, external_mail, type_days)
 VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10,
     $11,
     $12, $13, $14, $15, $16::int[], $17,
     nullif($18::text, ''),
         $19, $20, $21, $22, $23,
-        coalesce($24::text[], '{}'), $25, $26, $27, $28)
+        coalesce($24::text[], '{}'), $25, $26, $27, $28,
+        coalesce($29::bigint[], '{}'))
 RETURNING id
 `
 
@@ -421,6 +422,7 @@ type EventInsertParams struct {
 	KeyHolds         bool
 	ExternalInvoices bool
 	ExternalMail     bool
+	TypeDays         []int64
 }
 
 func (q *Queries) EventInsert(ctx context.Context, arg EventInsertParams) (stock.EventID, error) {
@@ -453,6 +455,7 @@ func (q *Queries) EventInsert(ctx context.Context, arg EventInsertParams) (stock
 		arg.KeyHolds,
 		arg.ExternalInvoices,
 		arg.ExternalMail,
+		pq.Array(arg.TypeDays),
 	)
 	var id stock.EventID
 	err := row.Scan(&id)
@@ -464,7 +467,7 @@ SELECT id, uid, slug, name, chart, state, ver, opens_at, starts_at, venue, curre
     limit_tid, limit_account, limit_document, more_limits, refunds_until,
        coalesce(organiser, '')::text AS organiser, cancelled_at, recognised_at, time_zone, ends_at, sales_until,
        description, picture, doors_before_s, type_access, terms, goods, key_holds, external_invoices, external_mail,
-       closed_at
+       closed_at, type_days
   FROM ledger.events WHERE id = ANY ($1::int[]) ORDER BY id
 `
 
@@ -504,6 +507,7 @@ type EventListRow struct {
 	ExternalInvoices bool
 	ExternalMail     bool
 	ClosedAt         sql.NullTime
+	TypeDays         []int64
 }
 
 func (q *Queries) EventList(ctx context.Context, ids []int32) ([]EventListRow, error) {
@@ -551,6 +555,7 @@ func (q *Queries) EventList(ctx context.Context, ids []int32) ([]EventListRow, e
 			&i.ExternalInvoices,
 			&i.ExternalMail,
 			&i.ClosedAt,
+			pq.Array(&i.TypeDays),
 		); err != nil {
 			return nil, err
 		}

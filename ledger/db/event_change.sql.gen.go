@@ -93,8 +93,9 @@ UPDATE ledger.events e SET state = $1, name = $2, venue = $3, description = $4, 
        limit_account = $15, limit_document = $16, more_limits = $17::int[],
        type_access = coalesce($18::text[], '{}'), key_holds = $19,
        external_invoices = $20, external_mail = $21,
+       type_days = coalesce($22::bigint[], '{}'),
        closed_at = CASE WHEN $1 = 'closed' THEN coalesce(e.closed_at, clock_timestamp()) END, ver = e.ver + 1
- WHERE e.id = $22 AND e.ver = $23 RETURNING e.ver
+ WHERE e.id = $23 AND e.ver = $24 RETURNING e.ver
 `
 
 type EventUpdateParams struct {
@@ -119,6 +120,7 @@ type EventUpdateParams struct {
 	KeyHolds         bool
 	ExternalInvoices bool
 	ExternalMail     bool
+	TypeDays         []int64
 	ID               stock.EventID
 	Ver              int32
 }
@@ -146,6 +148,7 @@ func (q *Queries) EventUpdate(ctx context.Context, arg EventUpdateParams) (int32
 		arg.KeyHolds,
 		arg.ExternalInvoices,
 		arg.ExternalMail,
+		pq.Array(arg.TypeDays),
 		arg.ID,
 		arg.Ver,
 	)

@@ -2779,7 +2779,7 @@ components:
       if: {not: {required: [stock]}}
       then: {required: [starts_at, prices], if: {not: {required: [categories]}}, then: {required: [chart]}}
       properties:
-        stock: {type: array, description: 'Creates a sale of goods, which has no chart, starts_at, ends_at, doors_at, types, access or prices.', minItems: 1, maxItems: 64, items: {$ref: '#/components/schemas/NewSKU'}}
+        stock: {type: array, description: 'Creates a sale of goods, which has no chart, starts_at, ends_at, doors_at, types, access, days or prices.', minItems: 1, maxItems: 64, items: {$ref: '#/components/schemas/NewSKU'}}
         holds: {$ref: '#/components/schemas/WhoHolds'}
         external_invoices: {type: boolean, description: Whether externally paid orders get invoices.}
         external_mail: {type: boolean, description: Whether externally paid orders get mail. Never for goods.}
@@ -2791,6 +2791,7 @@ components:
         description: {type: string, description: Plain text., maxLength: 4000}
         doors_at: {description: When the doors open., $ref: '#/components/schemas/Time'}
         access: {$ref: '#/components/schemas/TypeAccess'}
+        days: {$ref: '#/components/schemas/TypeDays'}
         starts_at: {$ref: '#/components/schemas/Time'}
         ends_at: {description: 'When it ends. Tickets are valid until then. Missing: for 24 hours after the start.', $ref: '#/components/schemas/Time'}
         time_zone: {$ref: '#/components/schemas/TimeZone'}
@@ -2944,6 +2945,7 @@ components:
         refunds_until: {type: string, description: 'A time. Empty: never.'}
         types: {type: array, description: Ticket types to add; each needs a price. Those that the event has stay., maxItems: 32, items: {$ref: '#/components/schemas/Name'}}
         access: {$ref: '#/components/schemas/TypeAccess'}
+        days: {$ref: '#/components/schemas/TypeDays'}
         prices: {type: array, description: 'Prices to set or add; the others stay. So does a fee or tax that is left out.', maxItems: 2048, items: {$ref: '#/components/schemas/NewPrice'}}
         remove_prices:
           type: array
@@ -2955,6 +2957,11 @@ components:
         reason: {type: string, description: For the list of changes., maxLength: 500}
       example: {state: paused}
 
+    TypeDays:
+      type: object
+      description: 'By ticket type, the local dates on which it is valid, each from 06:00 to 06:00. A type without dates is valid throughout. In a change, omitted types keep their dates, and an empty list removes them. A postponement moves them with the start.'
+      maxProperties: 32
+      additionalProperties: {type: array, maxItems: 62, items: {type: string, format: date}}
     TypeAccess:
       type: array
       description: Who sees and buys a ticket type. A type begins as open to everybody.
@@ -3307,6 +3314,7 @@ components:
         picture: {type: string, description: The path of the picture.}
         doors_at: {$ref: '#/components/schemas/Time'}
         access: {description: 'For API keys: the types that are not open to everybody.', $ref: '#/components/schemas/TypeAccess'}
+        days: {$ref: '#/components/schemas/TypeDays'}
         changes: {description: 'Answers to a change only: what it changed.', $ref: '#/components/schemas/Differences'}
         warnings: {type: array, description: 'Answers to a new event or a change only: what is possible and probably not meant.', items: {type: string}}
         cancelled_at: {description: It does not take place., $ref: '#/components/schemas/Time'}
