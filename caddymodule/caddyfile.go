@@ -156,6 +156,7 @@ func (h *Handler) subdirectives() map[string]directive.Reader {
 		"grace": directive.Duration(&h.Grace), "place": directive.Duration(&h.Place),
 		"status": directive.Number(&h.Status, strconv.Atoi), "page": directive.Text(&h.PageDir),
 		"event": directive.Text(&h.Event), "about": h.parseAbout, "return": directive.Text(&h.Return),
+		"event_path": directive.Text(&h.EventPath),
 		"mode": directive.Parsed("enforce, shadow or passthrough", func(text string) bool {
 			h.Mode = text
 			return isMode(text)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"net/http"
+	"net/url"
 	"strconv"
 	"time"
 
@@ -270,7 +271,11 @@ func (h *Handler) serveLeave(w http.ResponseWriter, r *http.Request) {
 	h.clearCookie(w, r, h.names.public, h.names.public)
 	w.Header().Set("Cache-Control", "no-store, private")
 	if in.form {
-		http.Redirect(w, r, h.base+"/page", http.StatusSeeOther)
+		to := h.base + "/page"
+		if h.events.Slug(in.back) != "" { // stay with the visitor's event
+			to += "?return=" + url.QueryEscape(in.back)
+		}
+		http.Redirect(w, r, to, http.StatusSeeOther)
 		return
 	}
 	w.WriteHeader(http.StatusNoContent)

@@ -10,6 +10,7 @@ import (
 	"go.uber.org/zap"
 
 	"ticketrush/caddymodule/internal/captcha"
+	"ticketrush/caddymodule/internal/roomevents"
 	"ticketrush/caddymodule/line"
 	"ticketrush/caddymodule/page"
 )
@@ -79,6 +80,9 @@ type Handler struct {
 	PageDir string `json:"page_dir,omitempty"`
 	// Event is the event whose remaining tickets the page shows, using the data of `stock_counts`. Default: none.
 	Event string `json:"event,omitempty"`
+	// EventPath is a path whose `*` segment is the slug of the visitor's event, such as `/buy/demo/*`. The page then names
+	// and counts only that event. Other paths belong to Event. Requires stockd. Default: all visitors see the same page.
+	EventPath string `json:"event_path,omitempty"`
 	// Return is the path to which an admitted visitor is sent if the original path is unknown. Default: the first path of
 	// Protect or Match.
 	Return string `json:"return,omitempty"`
@@ -144,6 +148,7 @@ type Handler struct {
 
 	captcha *captcha.Verifier // nil without Proof
 	about   *page.Event       // nil without About
+	events  roomevents.Selector
 
 	// Precomputed to keep admitted requests cheap.
 	admitted    prometheus.Counter

@@ -18,6 +18,7 @@ import (
 	"ticketrush/caddymodule/internal/captcha"
 	"ticketrush/caddymodule/internal/cors"
 	"ticketrush/caddymodule/internal/request"
+	"ticketrush/caddymodule/internal/roomevents"
 	"ticketrush/caddymodule/page"
 	"ticketrush/room"
 	"ticketrush/room/draw"
@@ -91,7 +92,7 @@ func (h *Handler) Provision(ctx caddy.Context) error {
 	if h.CookieDomain != "" {
 		h.shared.names = h.names
 	}
-	if err := errors.Join(h.provisionVerifiers(ctx), h.provisionFilter(ctx)); err != nil {
+	if err := errors.Join(h.provisionVerifiers(ctx), h.provisionFilter(ctx), h.provisionEvents()); err != nil {
 		return fmt.Errorf("waiting_room %s: %w", h.Room, err)
 	}
 	return nil
@@ -237,5 +238,13 @@ func (h *Handler) firstProtectedPath() string {
 
 func (h *Handler) provisionOrigins() (err error) {
 	h.crossOrigin, err = cors.NewProtection(h.Origins)
+	return err
+}
+
+func (h *Handler) provisionEvents() (err error) {
+	h.events, err = roomevents.NewSelector(h.EventPath, h.Event)
+	if err == nil && h.EventPath != "" && h.app.cluster == nil {
+		return errors.New("event_path requires stockd in the global waiting_room option, because stockd lists the events")
+	}
 	return err
 }

@@ -52,6 +52,7 @@ func (h *Handler) includedFrontier(r *http.Request) json.RawMessage {
 func (h *Handler) writePlace(w http.ResponseWriter, r *http.Request, v visit, back string) {
 	view := h.queueStatus(v)
 	h.setStatusHeaders(w, view)
+	h.queriedEvent(r).SetHeader(w.Header())
 	respond.JSON(w, http.StatusOK, placeJSON{
 		Tid: v.tid.String(), Rank: strconv.FormatUint(v.rank, 10), Class: room.RankClass(v.rank), Place: v.place,
 		InDraw: v.inDraw(), Bound: v.bound(), State: view.Standing,

@@ -33,6 +33,7 @@ paths:
       security: [{token: []}, {}]
       parameters:
         - {$ref: '#/components/parameters/Include'}
+        - {$ref: '#/components/parameters/Event'}
       requestBody:
         content: {application/json: {schema: {$ref: '#/components/schemas/JoinRequest'}}}
       responses:
@@ -160,11 +161,13 @@ paths:
         The document is the same for all visitors, and may be cached for a second. A visitor can claim once the frontier has reached their rank.
       parameters:
         - {$ref: '#/components/parameters/IfNoneMatch'}
+        - {$ref: '#/components/parameters/Event'}
       responses:
         '200':
           description: The signed document.
           headers:
             Wr-Frontier-Key: {description: 'The Ed25519 key that verifies the signature, in base64.', schema: {type: string}}
+            Wr-Event: {description: 'The event''s `slug`, `state` (open, soldout, closed, cancelled or unknown), and `left` and `held` tickets, as JSON. Set if the room has `event_path`, or its only event is cancelled. Responses with a place have it too.', schema: {type: string}}
             Wr-Local-Passthrough: {description: Set while this edge lets all requests through., schema: {type: string, enum: ['true']}}
           content: {application/json: {schema: {$ref: '#/components/schemas/Frontier'}}}
         '304': {$ref: '#/components/responses/NotModified'}
@@ -192,6 +195,7 @@ paths:
       summary: Get the remaining tickets of the room's event.
       parameters:
         - {$ref: '#/components/parameters/IfNoneMatch'}
+        - {$ref: '#/components/parameters/Event'}
       responses:
         '200':
           description: The cached counts.
@@ -417,6 +421,7 @@ components:
   parameters:
     Room: {name: room, in: path, required: true, description: The room's name., schema: {type: string}, example: demo}
     Include: {name: Wr-Include, in: header, description: Adds a summary of the frontier document to the response., schema: {type: string, enum: [frontier]}}
+    Event: {name: event, in: query, description: 'The slug of the visitor''s event, in a room with `event_path`. Default: the room''s `event`.', schema: {type: string}}
     Return: {name: return, in: query, description: The path of the site to which the visitor returns., schema: {type: string}}
     IfNoneMatch: {name: If-None-Match, in: header, description: The ETag of a cached response., schema: {type: string}}
     ForwardedURI: {name: X-Forwarded-Uri, in: header, description: The URI of the visitor's request. Required unless X-Original-URI is sent., schema: {type: string}}

@@ -16,6 +16,7 @@ import (
 	v3 "github.com/pb33f/libopenapi/datamodel/high/v3"
 
 	"ticketrush/caddymodule/internal/problem"
+	"ticketrush/caddymodule/internal/roomevents"
 	"ticketrush/internal/testkit/contracttest"
 	"ticketrush/room"
 )
@@ -84,7 +85,8 @@ func TestContractHasAllFields(t *testing.T) {
 	model, _ := loadContract(t)
 	for schemas, value := range map[string]any{
 		"Place": placeJSON{}, "Waiting": queuedJSON{}, "Settle": settleJSON{}, "Pass": passJSON{}, "Offer": offerJSON{},
-		"VerifiedPass": verifiedJSON{}, "Health": healthJSON{}, "Stock": stockJSON{}, "Problem": problem.Document{},
+		"VerifiedPass": verifiedJSON{}, "Health": healthJSON{}, "Stock": roomevents.Stock{},
+		"Problem":  problem.Document{},
 		"Frontier": room.Document{}, "JoinRequest ClaimRequest RenewRequest VerifyRequest": input{},
 	} {
 		known := []string{"", "-"}

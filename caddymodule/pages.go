@@ -2,7 +2,6 @@ package caddymodule
 
 import (
 	"bytes"
-	"cmp"
 	"errors"
 	"fmt"
 	"net/http"
@@ -28,31 +27,26 @@ var pageBuffers = sync.Pool{New: func() any { return new(bytes.Buffer) }}
 // first.
 func (h *Handler) renderPage(w http.ResponseWriter, r *http.Request, v visit, view room.View, back string,
 	changes ...func(*page.Data)) {
-	status := h.Status
+	event, status := h.eventAt(back), h.Status
+	view = event.Apply(view)
 	switch view.Standing {
 	case room.StandingPaused:
 		status = http.StatusServiceUnavailable
-	case room.StandingEnded:
+	case room.StandingEnded, room.StandingCancelled:
 		status = http.StatusOK
 	}
 	begins := h.secondsUntilStart(view)
 	refresh := max(5, int(view.NextPoll/time.Second))
 	switch {
-	case v.moved:
+	case v.moved, view.Standing == room.StandingCancelled:
 		refresh = 0
 	case view.Standing == "": // no place yet: refresh when the sale opens, but at least every minute
 		refresh = max(5, min(60, int(begins)))
 	}
-	var stock *int64
-	var held int64
+	stock, held := h.events.Totals(event, h.app.counts)
 	var ticketsPerPlace float64
-	if h.Event != "" {
-		if supply := h.app.counts.Supply(h.Event); supply != nil {
-			stock, held = &supply.Left, supply.Held
-		}
-		if d := h.keeper.Document(); d != nil {
-			ticketsPerPlace = d.TicketsPerPlace
-		}
+	if d := h.keeper.Document(); d != nil && (h.Event != "" || event != nil) {
+		ticketsPerPlace = d.TicketsPerPlace
 	}
 	b := pageBuffers.Get().(*bytes.Buffer)
 	defer pageBuffers.Put(b)
@@ -62,7 +56,8 @@ func (h *Handler) renderPage(w http.ResponseWriter, r *http.Request, v visit, vi
 		State: h.pageState(v, view), BeginsS: begins, InDraw: v.inDraw(), Bound: v.bound(),
 		Drawn:       v.place != "" && v.rank != 0 && room.RankClass(v.rank) == room.ClassLobby,
 		WaitSeconds: wholeSeconds(view.Wait), NextPollMs: firstPoll(v, view),
-		Lang: languageOf(r), Event: h.shownEvent(), PlaceSeconds: wholeSeconds(time.Duration(h.Place)),
+		Lang: languageOf(r), Event: h.shownEvent(back), EventSlug: h.events.Slug(back),
+		PlaceSeconds:       wholeSeconds(time.Duration(h.Place)),
 		NoJSRefreshSeconds: refresh, StockLeft: stock, StockHeld: held, TicketsPerPlace: ticketsPerPlace,
 	}
 	h.addFilterData(&data, &v, back)
@@ -111,6 +106,7 @@ func (h *Handler) pageState(v visit, view room.View) string {
 	switch phase := h.keeper.Phase(); {
 	case v.moved:
 		return "moved"
+	case view.Standing == room.StandingCancelled, view.Standing == room.StandingEnded:
 	case v.place == "" && phase == room.PhaseLobby:
 		return "lobby-new"
 	case view.Standing == room.StandingLobby && phase == room.PhaseDrawing:
@@ -150,12 +146,11 @@ func firstPoll(v visit, view room.View) int64 {
 // servePage serves the waiting page at its own URL. The parameter `return` is the path to open after admission.
 func (h *Handler) servePage(w http.ResponseWriter, r *http.Request) {
 	v := h.readVisit(r)
-	view := h.queueStatus(v)
-	back := r.URL.Query().Get("return")
-	back = cmp.Or(back, h.Return)
+	back := h.safeReturn(r.URL.Query().Get("return"))
+	view := h.eventAt(back).Apply(h.queueStatus(v))
 	h.setStatusHeaders(w, view)
 	respond.SetHeaders(w.Header(), "X-Robots-Tag", "noindex")
-	h.renderPage(w, r, v, view, h.safeReturn(back))
+	h.renderPage(w, r, v, view, back)
 }
 
 // safeReturn returns its argument if that is a path on this site, and h.Return otherwise. This prevents open redirects.
@@ -234,12 +229,4 @@ const imageForm = "a URL or a path, such as https://cdn.example.com/poster.jpg o
 func isImageURL(text string) bool {
 	u, err := url.Parse(text)
 	return err == nil && (text == request.LocalPath(text) || (u.Scheme == "https" || u.Scheme == "http") && u.Host != "")
-}
-
-// shownEvent returns the event from the configuration, or else the event that stockd reports, or nil.
-func (h *Handler) shownEvent() *page.Event {
-	if h.about != nil {
-		return h.about
-	}
-	return h.keeper.Event()
 }

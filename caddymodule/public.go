@@ -35,7 +35,9 @@ func (h *Handler) serveFrontier(w http.ResponseWriter, r *http.Request) {
 		"X-Content-Type-Options", "nosniff",
 		"Wr-Frontier-Key", doc.Key,
 	)
-	etag := doc.Etag
+	event := h.queriedEvent(r)
+	event.SetHeader(w.Header())
+	etag := event.ETag(doc.Etag)
 	if h.keeper.LocalPassthrough() {
 		// The document is signed by the owner, so the flag goes into a header. A separate ETag keeps it out of later 304s.
 		respond.SetHeaders(w.Header(), "Wr-Local-Passthrough", "true")
@@ -105,27 +107,9 @@ const streamsMax = 2000
 // streamHeartbeat is the interval of the comments that keep proxies from closing an idle stream.
 const streamHeartbeat = 20 * time.Second
 
-type stockJSON struct {
-	Left       *int64          `json:"left"`
-	Categories []upstream.Left `json:"categories,omitempty"`
-	Sections   []upstream.Left `json:"sections,omitempty"`
-
-	Held           int64            `json:"held,omitempty"`
-	HeldByCategory map[string]int64 `json:"held_by_category,omitempty"`
-	HeldBySection  map[string]int64 `json:"held_by_section,omitempty"`
-}
-
-// serveStock responds with the cached availability of the room's event.
+// serveStock responds with the cached availability of the visitor's event.
 func (h *Handler) serveStock(w http.ResponseWriter, r *http.Request) {
-	var out stockJSON
-	if h.Event != "" {
-		if supply := h.app.counts.Supply(h.Event); supply != nil {
-			out.Left, out.Held = &supply.Left, supply.Held
-		}
-		out.HeldBySection, out.HeldByCategory = h.app.counts.HeldParts(h.Event)
-		out.Sections, out.Categories = h.app.counts.Parts(h.Event)
-	}
-	body, err := json.Marshal(out)
+	body, err := json.Marshal(h.events.Stock(h.queriedEvent(r), h.app.counts))
 	if err != nil {
 		h.writeNotReady(w)
 		return

@@ -96,7 +96,7 @@ func (h *Handler) enforce(w http.ResponseWriter, r *http.Request, next caddyhttp
 	switch {
 	case v.route == routeSite && h.isAuthSubrequest(r):
 		w = &authWriter{ResponseWriterWrapper: caddyhttp.ResponseWriterWrapper{ResponseWriter: w}, route: routeRelay}
-	case h.Queue != queueWhenFull:
+	case h.Queue != queueWhenFull, h.eventAt(r.URL.RequestURI()).Unavailable():
 	case h.deferSpeculative(w, r):
 		return nil
 	default:

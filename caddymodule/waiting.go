@@ -52,8 +52,11 @@ func (h *Handler) serveWaiting(w http.ResponseWriter, r *http.Request, v *visit)
 // queueNavigation implements serveWaiting for a page load.
 func (h *Handler) queueNavigation(w http.ResponseWriter, r *http.Request, v *visit) (entered bool) {
 	h.saveReferrer(w, r, v)
-	h.ensurePlace(r, v, pass.NoJS|pass.Unbound)
-	view := h.queueStatus(*v)
+	event := h.eventAt(r.URL.RequestURI())
+	if !event.Over() {
+		h.ensurePlace(r, v, pass.NoJS|pass.Unbound)
+	}
+	view := event.Apply(h.queueStatus(*v))
 	if v.cookie && !v.bound() && !v.unsettled() && r.Method == http.MethodGet && !request.IsPrefetch(r) &&
 		!request.IsEarlyData(r) &&
 		(view.Standing == room.StandingEligible || view.Standing == room.StandingAdmitted) && h.keeper.AcceptsPasses() {
@@ -204,7 +207,7 @@ func (h *Handler) serveFramePage(w http.ResponseWriter, r *http.Request) {
 	var b bytes.Buffer
 	if err := h.page.RenderFrame(&b, page.Data{
 		Room: h.Room, RoomTitle: h.Title, Base: h.base, Return: request.LocalPath(r.URL.RequestURI()),
-		Lang: languageOf(r), Event: h.shownEvent(),
+		Lang: languageOf(r), Event: h.shownEvent(r.URL.RequestURI()),
 	}); err != nil {
 		h.log.Error("failed to render the frame page", zap.Error(err))
 		h.writeNotReady(w)
@@ -231,7 +234,7 @@ func (h *Handler) servePreview(w http.ResponseWriter, r *http.Request) {
 	h.recordDecision(r, "preview")
 	origin := request.Origin(r)
 	preview := page.Preview{
-		Data: page.Data{Room: h.Room, RoomTitle: h.Title, Lang: languageOf(r), Event: h.shownEvent()},
+		Data: page.Data{Room: h.Room, RoomTitle: h.Title, Lang: languageOf(r), Event: h.shownEvent(r.URL.RequestURI())},
 		URL:  origin + request.LocalPath(r.URL.RequestURI()),
 	}
 	if preview.Event != nil {

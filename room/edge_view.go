@@ -18,6 +18,8 @@ const (
 	StandingPaused    Standing = "paused"
 	StandingSoldOut   Standing = "soldout"
 	StandingEnded     Standing = "ended"
+	// StandingCancelled means that the visitor's event is cancelled. Only the waiting page reports it.
+	StandingCancelled Standing = "cancelled"
 )
 
 // View holds a visitor's status, position and estimated wait.

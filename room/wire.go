@@ -26,6 +26,8 @@ type Report struct {
 	P99Ms float64 `json:"p99_ms,omitempty"`
 	// Idle means that no waiting visitor sent a request in the last second. Older edges never set it.
 	Idle bool `json:"idle,omitempty"`
+	// EventsTag is the tag of the edge's list of events, or NoEvents. Older edges omit it, and receive no list.
+	EventsTag string `json:"events_tag,omitempty"`
 }
 
 // Answer is the owner's response to a Report. It contains only durable state.
@@ -53,6 +55,10 @@ type Answer struct {
 	Sessions bool `json:"sessions,omitempty"`
 	// Edges is the number of edges that have synced within their lease. Older owners omit it.
 	Edges int `json:"edges,omitempty"`
+	// EventsTag identifies the current list of the room's events. Only stockd sets it, and older versions do not.
+	EventsTag string `json:"events_tag,omitempty"`
+	// Events is that list, if Report.EventsTag differs.
+	Events []Event `json:"events,omitempty"`
 }
 
 // About describes the event that visitors are waiting for. Unknown fields are empty.
@@ -164,6 +170,8 @@ func (a *Answer) Validate() error {
 		return fmt.Errorf("%w: a frontier of %v", ErrAnswer, a.Frontier)
 	case len(a.Voids) > voidsPerAnswer:
 		return fmt.Errorf("%w: %d voids at once, at most %d", ErrAnswer, len(a.Voids), voidsPerAnswer)
+	case len(a.Events) > EventsMax:
+		return fmt.Errorf("%w: %d events, at most %d", ErrAnswer, len(a.Events), EventsMax)
 	case a.Lobby.Draw != nil && a.Lobby.Draw.Sealed == nil:
 		return fmt.Errorf("%w: a draw without a seal", ErrAnswer)
 	}

@@ -1,8 +1,7 @@
 package line
 
 import (
-	"time"
-
+	"ticketrush/caddymodule/internal/roomevents"
 	"ticketrush/caddymodule/page"
 	"ticketrush/room"
 )
@@ -12,16 +11,11 @@ func (k *Room) Event() *page.Event { return k.event.Load() }
 
 // setEvent stores the event from a sync response. The caller holds the lock.
 func (k *Room) setEvent(about room.About) {
-	if about == k.about {
-		return
+	if about != k.about {
+		k.about = about
+		k.event.Store(roomevents.Describe(about))
 	}
-	if k.about = about; about.Name == "" {
-		k.event.Store(nil)
-		return
-	}
-	e := &page.Event{Name: about.Name, Venue: about.Venue, Image: about.Image}
-	if zone, err := time.LoadLocation(about.Zone); err == nil && about.Starts != 0 {
-		e.Starts, e.Ends = time.UnixMilli(about.Starts).In(zone), time.UnixMilli(about.Ends)
-	}
-	k.event.Store(e)
 }
+
+// Events returns the events that share the room, or nil if the owner does not list them.
+func (k *Room) Events() *roomevents.List { return k.eventList.Load() }

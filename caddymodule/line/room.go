@@ -13,6 +13,7 @@ import (
 
 	"ticketrush/caddymodule/botfilter"
 	"ticketrush/caddymodule/internal/history"
+	"ticketrush/caddymodule/internal/roomevents"
 	"ticketrush/caddymodule/page"
 	"ticketrush/caddymodule/upstream"
 	"ticketrush/pass"
@@ -42,6 +43,7 @@ type Room struct {
 	clockOffset  atomic.Int64                // the owner's clock minus the local clock, in nanoseconds
 	ranker       atomic.Pointer[lobbyRanker] // ranks the places of the lobby; nil before the draw
 	event        atomic.Pointer[page.Event]
+	eventList    atomic.Pointer[roomevents.List]
 
 	mu           sync.RWMutex
 	edge         *room.Edge
@@ -341,7 +343,7 @@ func (k *Room) sync(ctx context.Context) {
 	}
 	report, owner := k.edge.Report(sent), k.owner
 	k.mu.Unlock()
-	report.Switches = k.local.unreported()
+	report.Switches, report.EventsTag = k.local.unreported(), k.Events().Tag()
 	answer, err := owner.owner().Sync(ctx, &report)
 	received := time.Now()
 	if err == nil && answer.Sessions && len(report.Switches) > 0 {
@@ -365,6 +367,7 @@ func (k *Room) sync(ctx context.Context) {
 	k.passthrough.Store(k.edge.Through())
 	k.rankLobby()
 	k.setEvent(answer.About)
+	k.eventList.Store(k.Events().Update(answer))
 	k.lastSync = round
 	close(k.synced)
 	k.synced = make(chan struct{})

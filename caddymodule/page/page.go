@@ -27,9 +27,9 @@ type Data struct {
 	// Return is the requested path and query, where the visitor goes when admitted. A value that is not a local path
 	// becomes "/". The query parameter refresh=0 disables the automatic refresh without JavaScript.
 	Return string
-	// State is announced, lobby, drawing, queued, next, eligible, admitted, soldout, paused or ended. It is "moved" if the
-	// place is on another device, and "code" to show only Code. For a visitor without a place, it is "lobby-new" in the
-	// lobby and empty otherwise.
+	// State is announced, lobby, drawing, queued, next, eligible, admitted, soldout, paused, ended or cancelled. It is
+	// "moved" if the place is on another device, and "code" to show only Code. For a visitor without a place, it is
+	// "lobby-new" in the lobby and empty otherwise.
 	State string
 	// Position is the visitor's position in the queue, starting at 1; 0 means unknown.
 	Position int64
@@ -84,6 +84,8 @@ type Data struct {
 	Captcha *Captcha
 	// Event is the event that the visitor waits for, or nil if it is unknown.
 	Event *Event
+	// EventSlug identifies that event in a room whose events have their own paths, and is empty otherwise.
+	EventSlug string
 	// PlaceSeconds is the minimum TTL of a place; 0 means unknown.
 	PlaceSeconds int64
 }
@@ -203,6 +205,7 @@ type script struct {
 	AgainS      int    `json:"again_s"` // reload interval if the scripts fail to run; 0 disables it
 	SignIn      string `json:"sign_in,omitempty"`
 	TurnOver    bool   `json:"turn_over,omitempty"`
+	Event       string `json:"event,omitempty"`
 }
 
 // execute runs the template for one visitor. The output lacks the inline elements.
@@ -221,7 +224,7 @@ func (p *Page) execute(w io.Writer, d Data) error {
 	// The script joins by itself, so it needs only the room and the return path. The HTML covers the time until its first
 	// response.
 	v.Script = script{Room: d.Room, Title: d.Title(), Base: d.Base, Return: v.Now, FirstPollMs: d.NextPollMs,
-		AgainS: v.NoJSRefreshSeconds, SignIn: d.SignIn, TurnOver: d.TurnOver}
+		AgainS: v.NoJSRefreshSeconds, SignIn: d.SignIn, TurnOver: d.TurnOver, Event: d.EventSlug}
 	return p.templates[v.Lang].Execute(w, v)
 }
 

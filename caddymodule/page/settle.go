@@ -21,7 +21,7 @@ func (v *view) setSettle() {
 	}
 	switch v.Settle {
 	case "sign-in":
-		if slices.Contains([]string{"announced", "admitted", "moved", "code", "ended"}, v.State) {
+		if slices.Contains([]string{"announced", "admitted", "moved", "code", "ended", "cancelled"}, v.State) {
 			return
 		}
 		// Without a refresh, the page's only link points to Stop.

@@ -16,21 +16,25 @@ func aboutRoom(name string, events []*node.Event, now time.Time) room.About {
 		if e.Room != name || e.State == "draft" || !e.CancelledAt.IsZero() {
 			continue
 		}
-		about := room.About{Name: e.Name, Venue: e.Venue, Zone: e.TimeZone,
-			Starts: max(0, e.StartsAt.UnixMilli()), Ends: max(0, e.EndsAt.UnixMilli())}
-		if e.About.Picture != "" {
-			about.Image = "/v1/events/" + e.Slug + "/picture?v=" + e.About.Picture
-		}
-		if e.State == "closed" || e.SalesOver(now) {
-			over = append(over, about)
+		if isSelling(e, now) {
+			selling = append(selling, aboutEvent(e))
 		} else {
-			selling = append(selling, about)
+			over = append(over, aboutEvent(e))
 		}
 	}
 	if len(selling) == 0 {
 		return commonAbout(over)
 	}
 	return commonAbout(selling)
+}
+
+func aboutEvent(e *node.Event) room.About {
+	about := room.About{Name: e.Name, Venue: e.Venue, Zone: e.TimeZone,
+		Starts: max(0, e.StartsAt.UnixMilli()), Ends: max(0, e.EndsAt.UnixMilli())}
+	if e.About.Picture != "" {
+		about.Image = "/v1/events/" + e.Slug + "/picture?v=" + e.About.Picture
+	}
+	return about
 }
 
 func commonAbout(events []room.About) room.About {

@@ -179,6 +179,7 @@ func (r *Rooms) serveSync(w http.ResponseWriter, a *roomRequest) {
 		if about := a.room.about.Load(); about != nil {
 			out.About = *about
 		}
+		a.room.events.Load().addTo(out, &report)
 		text, err = client.EncodeSynced(out)
 	}
 	if err != nil {

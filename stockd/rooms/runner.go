@@ -41,6 +41,7 @@ type runner struct {
 	lastError atomic.Pointer[string]      // error of the last host that failed
 	supply    atomic.Pointer[room.Supply] // remaining tickets of the room's events; nil if unknown
 	about     atomic.Pointer[room.About]  // nil until watch has run
+	events    atomic.Pointer[eventList]   // nil until watch has run
 
 	mu       sync.Mutex // guards the fields below
 	edges    map[string]edge
@@ -131,16 +132,18 @@ func (t *runner) runHost() (err error) {
 	return h.Run(t.ctx)
 }
 
-// watchEvery is the interval for updating a room's ticket supply, description and admission rate.
+// watchEvery is the interval for updating a room's ticket supply, events and admission rate.
 const watchEvery = time.Second
 
-// watch updates the supply, description and admission rate in the background, so that the host never blocks on them.
+// watch updates the supply, events and admission rate in the background, so that the host never blocks on them.
 func (t *runner) watch() {
 	tick := time.NewTicker(watchEvery)
 	defer tick.Stop()
 	for {
-		t.supply.Store(t.rooms.ticketSupply(t.name))
-		t.about.Store(new(aboutRoom(t.name, t.rooms.node.Catalog().Events(), t.rooms.node.Now())))
+		events, now := t.rooms.node.Catalog().Events(), t.rooms.node.Now()
+		t.supply.Store(totalSupply(t.name, events, now, t.rooms.eventSupply))
+		t.about.Store(new(aboutRoom(t.name, events, now)))
+		t.events.Store(listEvents(t.name, events, now, t.rooms.eventSupply))
 		if h := t.host.Load(); h != nil {
 			d, _ := h.Document()
 			t.mu.Lock()
@@ -153,44 +156,6 @@ func (t *runner) watch() {
 			return
 		}
 	}
-}
-
-// returnHorizon is how far ahead ticketSupply estimates the expiry of holds.
-const returnHorizon = time.Minute
-
-// ticketSupply returns the remaining tickets of a room's events, or nil if it has no event on sale or the counts are
-// stale. Only owners know when holds expire, so the estimate assumes that holds began at uniformly random times and
-// last their full TTL.
-func (r *Rooms) ticketSupply(name string) *room.Supply {
-	var s room.Supply
-	found, sold := false, int64(0)
-	for _, e := range r.node.Catalog().Events() {
-		if e.Room != name || e.State == "draft" || e.State == "closed" || e.SalesOver(r.node.Now()) {
-			continue
-		}
-		counts, _, stale := r.node.CountsIn(e.Number, e.Open())
-		if stale {
-			return nil
-		}
-		found = true
-		s.WithCode += int64(e.FreeWithCode(r.node.CountsIn))
-		held := int64(0)
-		for no, c := range counts {
-			if segment := e.Segment(no); segment != nil {
-				c = segment.Offered(c)
-			}
-			s.Left += int64(c.Free)
-			held += int64(c.Held)
-			sold += int64(c.Sold)
-			s.Held += int64(c.Held + c.Paying)
-		}
-		s.Returning += int64(float64(held) * min(1, returnHorizon.Seconds()/e.HoldTTL.Seconds()))
-	}
-	if !found {
-		return nil
-	}
-	s.SoldOut = s.Left+s.WithCode == 0 && s.Held == 0 && sold > 0 // with nothing sold, all stock is merely withheld
-	return &s
 }
 
 // Limits for tracking the edges that contact a room. Inactive edges are pruned when the list reaches edgesMax entries,

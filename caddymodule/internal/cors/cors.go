@@ -15,7 +15,8 @@ import (
 
 const (
 	// exposedHeaders are the room's response headers that a script on another origin may read.
-	exposedHeaders = "Retry-After, Etag, Wr-State, Wr-Position, Wr-Next-Poll, Wr-Frontier-Key, Wr-Local-Passthrough"
+	exposedHeaders = "Retry-After, Etag, Wr-State, Wr-Position, Wr-Next-Poll, Wr-Frontier-Key, Wr-Local-Passthrough, " +
+		"Wr-Event"
 	// allowedMethods includes the methods of requests that are redirected to the enter endpoint.
 	allowedMethods = "GET, HEAD, POST, PUT, PATCH, DELETE"
 )

@@ -52,7 +52,8 @@ async function ask(method, path, body, headers) {
   const stop = AbortSignal.timeout ? AbortSignal.timeout(20_000) : undefined;
   // The browser's own copy is always checked; a shared cache may answer with what it has: its copies are a second old.
   const kind = method === 'GET' ? {'Cache-Control': 'max-age=5'} : {'Content-Type': 'application/json'};
-  const answer = await fetch(`${room.base}/${path}`, {
+  const query = room.event && ['join', 'frontier', 'stock'].includes(path) ? `?event=${encodeURIComponent(room.event)}` : '';
+  const answer = await fetch(`${room.base}/${path}${query}`, {
     method, signal: stop, credentials: 'same-origin', cache: method === 'GET' ? 'no-cache' : 'no-store',
     headers: {Accept: 'application/json', ...kind, ...headers}, body: body && JSON.stringify(body),
   });
@@ -61,7 +62,15 @@ async function ask(method, path, body, headers) {
   try { data = text ? JSON.parse(text) : {}; } catch { /* a proxy's own error page */ }
   if (!answer.ok) throw new Problem(answer.status, data, 1000 * Number(answer.headers.get('Retry-After')) || data.next_poll_ms || 0);
   if (answer.headers.get('Wr-Local-Passthrough') === 'true') data.passthrough = true;
-  return {status: answer.status, ...data};
+  return {status: answer.status, event: JSON.parse(answer.headers.get('Wr-Event')), ...data};
+}
+
+/** Returns the frontier document with the stock of the visitor's event, if the edge reported it, instead of the room's. */
+function forEvent(frontier) {
+  if (!frontier.event) return frontier;
+  // A CDN that ignores query strings may respond with another event.
+  const event = room.event && frontier.event.slug !== room.event ? {} : frontier.event;
+  return {...frontier, event, stock: {left: event.left, held: event.held, sold_out: event.state === 'soldout'}};
 }
 
 function store(area, name, value) {
@@ -161,12 +170,13 @@ async function round() {
   // The place first, since it is stamped by its time; a room that gives none any more says so in its document.
   unchecked ||= !place;
   let summary; // the frontier document without its histograms; an older edge sends none
-  const refused = place ? null : await join({}, 'join', {'Wr-Include': 'frontier'}).then((a) => { summary = a.frontier; }, (e) => e);
+  const refused = place ? null : await join({}, 'join', {'Wr-Include': 'frontier'}).then((a) => { summary = a.frontier && {...a.frontier, event: a.event}; }, (e) => e);
   if (refused?.kind === 'place-of-another-browser') return elsewhere();
-  doc = summary ?? await ask('GET', 'frontier');
+  doc = forEvent(summary ?? await ask('GET', 'frontier'));
   clock = doc.now ? Date.parse(doc.now) - Date.now() : 0;
+  if (doc.event?.state === 'cancelled') return cancelled();
   if (doc.passthrough) return enter();
-  if (doc.state === 'ended') return show('ended', 60_000);
+  if (doc.state === 'ended' || doc.event?.state === 'closed') return show('ended', 60_000);
   if (doc.state === 'announced') return opening('announced', doc.lobby_at);
   if (refused) throw refused;
   if (unchecked && !await hasPlaceCookie()) return cookiesBlocked();
@@ -190,8 +200,10 @@ async function round() {
   const turn = !isOpen() && (place.state === 'admitted' || place.state === 'eligible' || place.rank <= line.frontierOf(doc, place));
   await lot();
   if (doc.state === 'paused' && place.state !== 'admitted') return show('paused', every());
-  if (turn) return myTurn();
+  // Other events keep the queue moving while this one is sold out. The turn stays valid until tickets come back.
+  if (turn && (place.state === 'admitted' || doc.event?.state !== 'soldout')) return myTurn();
   called = pressed = full = false;
+  if (turn) return show('soldout', line.pollEvery(doc.poll, null));
   if (doc.stock?.sold_out) return show('soldout', every());
   return show(ahead() === 0 && !isOpen() ? 'next' : 'queued', every());
 }
@@ -351,6 +363,14 @@ function openSite() {
 /** Returns the code of a link from another device. All other fragments belong to the site. */
 const linkedCode = () => location.hash.startsWith('#place=') && new URLSearchParams(location.hash.slice(1)).get('place');
 
+/** A cancellation is final, so the page stops polling. */
+function cancelled() {
+  over = true;
+  place = null;
+  $('live').hidden = $('trouble').hidden = true;
+  return show('cancelled', Infinity);
+}
+
 /** The cookie is a copy of another browser's place, or this browser lost its key. */
 function elsewhere() {
   over = true;
@@ -446,7 +466,7 @@ function show(state, next) {
   }
   draw(state ?? document.body.dataset.state, {
     place, doc, clock, drawn: drawn?.found, bound: Boolean(key), ahead: place && doc ? ahead() : 0, wait: place && doc ? wait() : null,
-    asks: wantsToBeAsked(), note: note(),
+    asks: wantsToBeAsked(), note: note(), passed: doc?.event?.state === 'soldout' && place?.rank <= line.frontierOf(doc, place ?? {}),
     signIn: place?.settle?.sign_in || ((state === 'announced' || isOpen() || place?.slow) && room.sign_in),
   });
   if (isOpen()) $('other').hidden = true; // the server rejects the offer of an unsettled place
@@ -540,4 +560,5 @@ async function linked() {
 }
 addEventListener('hashchange', linked);
 linked();
+if (document.body.dataset.state === 'cancelled') cancelled();
 schedule(room.first_poll_ms > 0 ? -Math.min(room.first_poll_ms, 3000) : -1);

@@ -47,7 +47,7 @@ const write = (id, text) => { if ($(id).textContent !== text) $(id).textContent 
 
 const counts = ['queued', 'next', 'paused', 'soldout'];  // somebody with a number in the line
 const before = ['announced', 'lobby', 'drawing'];
-const gone = ['left', 'ended', 'admitted', 'elsewhere', 'moved', 'signin']; // nobody needs to be called any more
+const gone = ['left', 'ended', 'cancelled', 'admitted', 'elsewhere', 'moved', 'signin']; // nobody needs to be called any more
 const explained = ['lobby', 'drawing', 'queued', 'next', 'signin']; // a note replaces the lead
 
 /** Shows a state: place, doc, clock, drawn, ahead, wait, asks, note, signIn, as page.js has them. */
@@ -59,7 +59,7 @@ export function show(state, now) {
   }
   const changed = document.body.dataset.state !== state;
   document.body.dataset.state = state;
-  const counted = counts.includes(state);
+  const counted = counts.includes(state) && !now.passed;
   const opens = before.includes(state) || (state === 'signin' && doc.state === 'lobby');
   const note = (explained.includes(state) && now.note) || '';
   const news = note.replace(/\d+/, '') !== told;
@@ -84,7 +84,7 @@ export function show(state, now) {
   $('sound').hidden = gone.includes(state);
   $('notify').hidden = gone.includes(state) || !alerts.canNotify();
   $('leave').hidden = gone.includes(state) || !place;
-  $('hand').hidden = ['ended', 'admitted', 'signin'].includes(state);
+  $('hand').hidden = ['ended', 'cancelled', 'admitted', 'signin'].includes(state);
   $('other').hidden = gone.includes(state) || !place;
   $('reference').hidden = !place?.tid;
   if (place) write('code', place.reference || (place.tid || '').slice(0, 8).toUpperCase().replace(/(.{4})/, '$1-'));
@@ -100,11 +100,14 @@ export function show(state, now) {
     const ahead = state === 'queued' && now.ahead && t.tab_ahead.replace('{n}', number(line.roughly(now.ahead)));
     document.title = `${ahead || t[`h_${state}`]} · ${room.title}`;
   }
-  if (counted) speak(`${state === 'queued' ? '' : `${t[`h_${state}`]}. `}${news && note ? `${note} ` : ''}${lineText(now)}`);
+  if (counted) speak(`${state === 'queued' ? '' : headline(state)}${news && note ? `${note} ` : ''}${lineText(now)}`);
   else if ((changed || news) && state !== 'eligible') {
-    speak(`${t[`h_${state}`]}. ${note || (doc && place?.in_draw ? t.in_draw_long : t[`p_${state}`])}`);
+    speak(`${headline(state)}${note || (doc && place?.in_draw ? t.in_draw_long : t[`p_${state}`])}`);
   }
 }
+
+/** Returns a state's heading as a sentence, with a full stop unless it has its own punctuation. */
+const headline = (state) => t[`h_${state}`].replace(/([^.!?…。！？؟])$/, '$1.') + ' ';
 
 function leadOf(state, {asks, doc}) {
   if (state === 'eligible' && asks) return t.p_ask;
