@@ -112,7 +112,8 @@ func (h *Handler) queueStatus(v visit) room.View {
 		view.Standing != room.StandingAnnounced {
 		return room.View{NextPoll: time.Second}
 	}
-	if d := h.keeper.Document(); v.unsettled() && view.Standing == room.StandingQueued && d != nil && d.Waiting > 0 {
+	if d := h.keeper.Document(); v.unsettled() && view.Standing == room.StandingQueued && d != nil &&
+		d.Waiting+d.Called() > 0 {
 		view.Position++ // the counts do not include this place yet
 	}
 	return view

@@ -205,6 +205,9 @@ type RoomState struct {
 	TurnsEnded uint64 `json:"turns_ended,omitempty"` // since this node became the owner
 
 	Passthrough bool `json:"passthrough,omitempty"` // every visitor bypasses the queue
+
+	Called uint64 `json:"called,omitempty"` // visitors whom the frontier has passed, and who wait for a slot
+	WaitS  *int64 `json:"wait_s,omitempty"` // the estimated wait of a visitor who joins now; nil if unknown
 }
 
 // RoomEdge is an edge that has synced recently.

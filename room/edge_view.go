@@ -2,6 +2,7 @@ package room
 
 import (
 	"math"
+	"slices"
 	"time"
 )
 
@@ -109,8 +110,18 @@ func (e *Edge) eligibleView(rank uint64) View {
 // WaitAtEnd returns the estimated wait of a visitor who joins the main queue now. It is 0 if the queue is empty. The
 // known result is false unless the room is open and, if visitors wait, has an estimate.
 func (e *Edge) WaitAtEnd(now time.Time) (wait time.Duration, known bool) {
-	d := e.doc
-	if d == nil || e.Phase(now) != PhaseOpen || d.Stock != nil && d.Stock.SoldOut {
+	if e.doc == nil || e.Phase(now) != PhaseOpen {
+		return 0, false
+	}
+	return e.doc.WaitAtEnd()
+}
+
+// Called returns the number of visitors whom the frontier has passed, and who are requesting a pass but have none yet.
+func (d *Document) Called() uint64 { return d.Backlog.countUpTo(math.MaxUint64) }
+
+// WaitAtEnd is like Edge.WaitAtEnd, but assumes that the room is open.
+func (d *Document) WaitAtEnd() (wait time.Duration, known bool) {
+	if d.Stock != nil && d.Stock.SoldOut {
 		return 0, false
 	}
 	ahead := d.backlogUpTo(slowFloor) + int64(d.Histogram.countUpTo(slowFloor)) -
@@ -165,7 +176,7 @@ func (e *Edge) Document() *Document { return e.doc }
 func (e *Edge) Body() (body []byte, tag string) { return e.document, e.tag }
 
 // position estimates a rank's position in the main queue or the slow lane, from the frontier document and this edge's
-// unacknowledged places.
+// places that the document does not count yet.
 func (e *Edge) position(rank uint64) int64 {
 	d := e.doc
 	if d == nil || rank == 0 {
@@ -178,8 +189,21 @@ func (e *Edge) position(rank uint64) int64 {
 	}
 	ahead := d.backlogUpTo(rank) + int64(d.Histogram.countUpTo(rank)) - int64(d.Histogram.countUpTo(frontier))
 	class := RankClass(rank)
-	ahead += int64(e.unacked[class].CountUpTo(rank)) - int64(e.unacked[class].From)
-	return max(1, ahead)
+	unacked := int64(e.unacked[class].CountUpTo(rank)) - int64(e.unacked[class].From)
+	// The owner acknowledges places before it publishes a document that counts them.
+	issued, counted := &e.issued[class], max(frontier, d.Histogram.lastOf(class))
+	unpublished := int64(issued.CountUpTo(rank)) - int64(issued.CountUpTo(counted))
+	return max(1, ahead+max(unacked, unpublished))
+}
+
+// lastOf returns the highest rank of a class that the histogram counts, or 0 if it counts none.
+func (h histogram) lastOf(class Class) uint64 {
+	for _, p := range slices.Backward(h) {
+		if RankClass(p.Rank) == class {
+			return p.Rank
+		}
+	}
+	return 0
 }
 
 // Poll intervals.

@@ -124,6 +124,9 @@ func (d *Frontier) ahead(p *place) int {
 	if p.Class == classSlow {
 		called -= d.Backlog.countUpTo(slowRanks - 1)
 	}
+	if p.Class > classDrawn && p.Rank > d.Histogram[len(d.Histogram)-1][0] {
+		waiting++ // the document is older than the place
+	}
 	return max(0, waiting+called-1)
 }
 

@@ -198,7 +198,7 @@ func TestWarningsOfANewEvent(t *testing.T) {
 		{`2026-12-24`, `2026-11-24`, "in the past: it began at 2026-11-24 19:00 UTC"},
 		{`"starts_at":"2026-12-24`, `"time_zone":"Europe/Berlin","starts_at":"2025-12-24`, "2025-12-24 20:00 CET"},
 		{`2026-12-24`, `2062-12-24`, "more than 10 years ahead"},
-		{`"currency"`, `"room":"spring-tuor","currency"`, `No edge has served the room \"spring-tuor\"`},
+		{`"currency"`, `"room":"spring-tuor","currency"`, `The waiting room \"spring-tuor\" does not exist yet`},
 		{`"currency"`, `"room":"demo","currency"`, ""},
 		{`"currency"`, `"limits":{"account":1},"currency"`, "account_keys_file"},
 		{`"currency"`, `"max_hold_ttl_s":60,"currency"`, "holds last 600 seconds"},

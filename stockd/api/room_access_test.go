@@ -34,6 +34,7 @@ func TestAccess(t *testing.T) {
 		"audit":              auditsTicketAccess,
 		"guest links":        bindsGuestLinks,
 		"draft for a holder": opensDraftForHolders,
+		"queue":              reportsQueue,
 	} {
 		t.Run(name, func(t *testing.T) { test(t, c) })
 	}

@@ -8,12 +8,9 @@ import (
 	"maps"
 	"net/url"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
-
-	"golang.org/x/text/unicode/norm"
 
 	"ticketrush/client/shop"
 	"ticketrush/internal/venuetime"
@@ -65,7 +62,7 @@ func (e *eventCreate) fromSheet(ctx context.Context, con console, file []byte) e
 	}
 	maps.Copy(body, e.fields())
 	body["open"], body["categories"] = e.Open, hall.Categories
-	ev, err := api.CheckEvent(ctx, body)
+	ev, err := eventflags.CheckEvent(ctx, api, body, e.Sheet.Slug == "")
 	if err != nil {
 		return eventflags.NameFlags(err)
 	}
@@ -103,7 +100,7 @@ func (f *eventFlags) commonFields() (map[string]any, error) {
 		return nil, fmt.Errorf("--currency: %w", err)
 	}
 	body := map[string]any{"name": f.Name, "venue": f.Venue, "time_zone": f.TimeZone, "currency": f.Currency,
-		"room": f.Room, "slug": cmp.Or(f.Slug, makeSlug(f.Name, f.StartsAt))}
+		"room": f.Room, "slug": cmp.Or(f.Slug, eventflags.MakeSlug(f.Name, f.StartsAt))}
 	if len(f.Limit) > 0 {
 		body["limits"] = f.Limit
 	}
@@ -148,15 +145,4 @@ func (f *eventFlags) addPrices(categories []string, body map[string]any) error {
 	prices, err := f.AddRates(ev, prices)
 	body["prices"], body["types"] = prices, types
 	return err
-}
-
-var (
-	accents = regexp.MustCompile(`\pM`)
-	notSlug = regexp.MustCompile(`[^a-z0-9]+`)
-)
-
-// makeSlug derives an ASCII slug from an event's name and the date part of its start time.
-func makeSlug(name, start string) string {
-	plain := accents.ReplaceAllString(norm.NFKD.String(strings.ReplaceAll(strings.ToLower(name), "ß", "ss")), "")
-	return strings.Trim(notSlug.ReplaceAllString(fmt.Sprintf("%.50s %.10s", plain, start), "-"), "-")
 }

@@ -71,6 +71,9 @@ func TestEventFromASheetWithDryRuns(t *testing.T) {
 	both("52.50 EUR", slug+": Großes Fest für alle, 202 places, draft", good...)
 	event(true, false, "Sun 2033-07-24 20:00 CEST", good...)
 	event(false, false, "belongs to another event", create("--price", "Gold=51", "--dry-run")...)
+	late := create("--price", "Gold=51", "--dry-run", "--starts-at", "2033-07-24 22:30")
+	event(true, false, slug+"-2230: ", late...)
+	event(false, false, "belongs to another event", append(late, "--slug", slug)...)
 
 	id, _, _ := strings.Cut(both("2 seats, 1 areas", "cht_", "import", sheet, "--name", "Hall"), " ")
 	both("two: Two, 2 places", "evt_", "create", "--chart", id, write(t, "two.json", `{"slug":"two","name":"Two",

@@ -210,7 +210,10 @@ func (t *runner) state() client.RoomState {
 		s.Phase, s.Edition, s.Waiting, s.Inside, s.MaxActive, s.Rate, s.ShowRate = d.Phase, d.Edition, d.Waiting, d.Inside,
 			d.MaxActive, d.Rate, d.ShowRate
 		s.Joined, s.Granted, s.TurnsEnded, s.DrawWaits = d.Joined, d.Granted, d.TurnsEnded, h.Waits()
-		s.Passthrough = d.Through
+		s.Passthrough, s.Called = d.Through, d.Called()
+		if wait, known := d.WaitAtEnd(); known && d.Phase == room.PhaseOpen {
+			s.WaitS = new(int64((wait + time.Second - 1) / time.Second))
+		}
 		if err != nil {
 			s.NotReady = err.Error()
 		}

@@ -28,7 +28,9 @@ export function position(doc, place) {
   const count = countUpTo(doc.histogram, place.rank) - countUpTo(doc.histogram, frontierOf(doc, place));
   const backlog = doc.backlog ?? []; // called, but not inside yet
   const main = place.class === 3 ? countUpTo(backlog, (3n << 61n) - 1n) : 0;
-  return Math.max(1, Math.max(0, count) + countUpTo(backlog, place.rank) - main);
+  // A document that is older than the place does not count it yet.
+  const own = place.class > 1 && place.rank > BigInt(doc.histogram[doc.histogram.length - 1][0]) ? 1 : 0;
+  return Math.max(1, own + Math.max(0, count) + countUpTo(backlog, place.rank) - main);
 }
 
 /** The server's wait in seconds; null when unknown. */

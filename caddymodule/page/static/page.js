@@ -367,7 +367,7 @@ const linkedCode = () => location.hash.startsWith('#place=') && new URLSearchPar
 function cancelled() {
   over = true;
   place = null;
-  $('live').hidden = $('trouble').hidden = true;
+  trouble('');
   return show('cancelled', Infinity);
 }
 
@@ -466,7 +466,7 @@ function show(state, next) {
   }
   draw(state ?? document.body.dataset.state, {
     place, doc, clock, drawn: drawn?.found, bound: Boolean(key), ahead: place && doc ? ahead() : 0, wait: place && doc ? wait() : null,
-    asks: wantsToBeAsked(), note: note(), passed: doc?.event?.state === 'soldout' && place?.rank <= line.frontierOf(doc, place ?? {}),
+    asks: wantsToBeAsked(), note: note(), passed: doc?.event?.state === 'soldout' && place && place.rank <= line.frontierOf(doc, place),
     signIn: place?.settle?.sign_in || ((state === 'announced' || isOpen() || place?.slow) && room.sign_in),
   });
   if (isOpen()) $('other').hidden = true; // the server rejects the offer of an unsettled place

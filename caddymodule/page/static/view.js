@@ -107,7 +107,7 @@ export function show(state, now) {
 }
 
 /** Returns a state's heading as a sentence, with a full stop unless it has its own punctuation. */
-const headline = (state) => t[`h_${state}`].replace(/([^.!?…。！？؟])$/, '$1.') + ' ';
+const headline = (state) => t[`h_${state}`].replace(/\P{P}$/u, '$&.') + ' ';
 
 function leadOf(state, {asks, doc}) {
   if (state === 'eligible' && asks) return t.p_ask;

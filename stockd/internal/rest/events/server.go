@@ -5,6 +5,7 @@ import (
 	"context"
 	"time"
 
+	"ticketrush/client"
 	"ticketrush/stockd/internal/rest"
 	"ticketrush/stockd/mail"
 )
@@ -15,6 +16,7 @@ type Config struct {
 	Orders       Orders
 	Mail         *mail.Outbox
 	IssueCode    func(ctx context.Context, room, reason string) (serial uint32, err error)
+	RoomState    func(ctx context.Context, room string) (client.RoomState, error)
 	RefundWindow time.Duration
 }
 

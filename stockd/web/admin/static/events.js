@@ -12,11 +12,13 @@ import {pricesTab} from './prices.js';
 import {reportsTab} from './reports.js';
 import {stateButtons} from './sale.js';
 import {seatsTab} from './seats.js';
+import {queueTab, shareBar} from './share.js';
 
 const tabs = [
   ['Seats', seatsTab, 'organiser'], ['Details', detailsTab, 'organiser'], ['Prices', pricesTab, 'organiser'],
   ['Codes', codesTab, 'organiser'], ['Guests', guestsTab, 'support', 'gate'],
   ['Reports', reportsTab, 'organiser', 'finance'], ['Journal', journalTab, 'organiser'],
+  ['Queue', queueTab, 'organiser'],
 ].map(([title, open, ...roles]) => ({id: title.toLowerCase(), title, open, roles}));
 
 function stateOf(e) {
@@ -54,7 +56,7 @@ async function listPage({put}) {
 
 async function eventPage(page) {
   const event = await get(`/v1/events/${encodeURIComponent(page.query.get('event'))}`);
-  const allowed = tabs.filter((t) => may(...t.roles));
+  const allowed = tabs.filter((t) => may(...t.roles) && (t.id !== 'queue' || event.room));
   const mine = !event.goods ? allowed : allowed.filter((t) => t.id !== 'guests')
     .map((t) => (t.id === 'seats' ? {...t, title: 'Stock'} : t));
   if (!mine.length) throw new Error('A sale of goods has no guests, and your key opens none of its other pages.');
@@ -63,6 +65,7 @@ async function eventPage(page) {
   const content = await tab.open({...page, event, address: address(tab)});
   page.put(div('heading', div('title', element('h1', {}, event.name), hint(stateOf(event), ' ', about(event))),
     div('buttons', may('organiser') && stateButtons(event, page.again))),
+  may('organiser') && !event.goods && shareBar(event),
   element('nav', {className: 'tabs', ariaLabel: 'This event'}, mine.map((t) => link(t.title, address(t), t === tab))),
   element('div', {id: `tab-${tab.id}`, className: 'stack'}, content));
 }

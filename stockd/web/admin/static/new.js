@@ -5,6 +5,7 @@ import {form, field, fileField, choice, grid, more, dialog, faults, wrong} from 
 import {count, major, ownZone, slugOf, sum} from './format.js';
 import {hallOfChart, hallOfMap, colourOf, swatch} from './hall.js';
 import {PriceEditor} from './prices.js';
+import {chosenRoom, roomFields} from './rooms.js';
 import {SeatMap} from './seatmap.js';
 import {timeField, timeIn, zoneField} from './times.js';
 
@@ -30,13 +31,29 @@ function bodyOf(v, editor) {
     .map((name) => [name, timeIn(v, name, v.time_zone)]);
   return {
     name: v.name, venue: v.venue, slug: v.slug || slugOf(`${v.name.slice(0, 50)} ${v.starts_at.slice(0, 10)}`),
-    time_zone: v.time_zone, currency: v.currency, room: v.room, ...Object.fromEntries(times), ...types,
+    time_zone: v.time_zone, currency: v.currency, room: chosenRoom(v), ...Object.fromEntries(times), ...types,
     prices: prices.map((p) => ({...p, face: major(p.face, v.currency)})),
   };
 }
 
+/** Checks a new event in a dry run. A second show on one day gets its time added to a short name that was not chosen. */
+async function tryEvent(body, v, events, categories) {
+  const send = () => post('/v1/events', {...body, categories}, {dry_run: true}).catch((problem) => {
+    if (!problem.type?.endsWith('slug-taken')) throw problem;
+    return null;
+  });
+  let tried = await send();
+  const twin = events.find((e) => e.slug === body.slug && Date.parse(e.starts_at) === Date.parse(body.starts_at));
+  if (!tried && !v.slug && !twin) {
+    body.slug = slugOf(`${slugOf(v.name).slice(0, 47)} ${v.starts_at.replace('T', ' ').replace(':', '')}`);
+    tried = await send();
+  }
+  if (!tried) throw wrong('slug', `Another event has the short name “${body.slug}”. Enter a different one.`);
+  return tried;
+}
+
 export async function newEventPage({put, go, signal}) {
-  const events = await allEvents();
+  const [events, rooms] = await Promise.all([allEvents(), roomFields()]);
   const halls = new Map(events.map((e) => [e.chart, e]));
   const shown = element('div', {id: 'hall', className: 'stack'});
   const prices = div('stack', hint('Choose your hall first: it has the price categories.'));
@@ -71,7 +88,7 @@ export async function newEventPage({put, go, signal}) {
   const action = async (v) => {
     if (!ready) throw wrong('file', 'Choose a spreadsheet of your seats.');
     const body = bodyOf(v, editor);
-    const tried = await post('/v1/events', {...body, categories: editor.categories}, {dry_run: true});
+    const tried = await tryEvent(body, v, events, editor.categories);
     const question = {title: 'Is this what you mean?', submit: 'Create the draft'};
     if (tried.warnings && !await dialog(question, warnings(tried.warnings))) return;
     const chart = source.earlier?.chart ?? (await upload()).id;
@@ -94,11 +111,11 @@ export async function newEventPage({put, go, signal}) {
       grid(field('Name', 'name', {required: true, maxLength: 200}), field('Venue', 'venue', {maxLength: 200}),
         zoneField(events.at(-1)?.time_zone || ownZone)),
       grid(timeField('Start', 'starts_at', {required: true}), timeField('End', 'ends_at', {help: 'Optional'}),
-        timeField('Sales start', 'opens_at', {help: 'Optional. Open sales too: they wait until then.'}),
+        timeField('Sales start', 'opens_at', {help: 'Optional. You still have to press Open sales.'}),
         timeField('Sales end', 'sales_until', {help: 'Empty: at the start. The counter sells until the event ends.'})),
       more('Short name and waiting room', grid(
-        field('Short name', 'slug', {maxLength: 63, help: 'It stands in links. Empty: made from name and date'}),
-        field('Waiting room', 'room', {maxLength: 32, help: 'Your operator knows its name. Empty: none'})))),
+        field('Short name', 'slug', {maxLength: 63, help: 'Used in the event’s address. Empty: made from name and date'}),
+        rooms))),
     card(['3. The prices', choice('Currency', 'currency', Intl.supportedValuesOf('currency'),
       {value: events.at(-1)?.currency ?? 'EUR', onchange: () => editor?.total()})], prices));
   put(div('heading', element('h1', {}, 'New event')), f);
