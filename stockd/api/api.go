@@ -11,6 +11,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"ticketrush/client"
 	"ticketrush/ledger/finance"
 	"ticketrush/pass"
 	"ticketrush/pass/account"
@@ -52,6 +53,8 @@ type Config struct {
 	Registry   *prometheus.Registry
 	// Status returns the body of /admin/status. A non-empty organiser restricts it to that organiser's events.
 	Status func(ctx context.Context, organiser string) (any, error)
+	// RoomState returns the live state of a waiting room. If it is nil, queues are reported as unavailable.
+	RoomState func(ctx context.Context, room string) (client.RoomState, error)
 	// SteerRoom pauses or resumes a waiting room, starts or ends passthrough, or sets its limits.
 	SteerRoom func(ctx context.Context, room, action, reason string, rate float64, maxActive int) error
 	// Pages maps paths such as /sandbox/ to the pages of payment providers.

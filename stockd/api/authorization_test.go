@@ -56,6 +56,7 @@ POST   /v1/events/{ev}/guests                      401    401   401    yes yes  
 GET    /v1/events/{ev}/changes                     401    401   401    yes yes       403        403     403  403  403     yes  403   401   401
 GET    /v1/events/{ev}/allocations                 401    401   401    yes yes       yes        403     403  403  yes     yes  403   401   401
 PUT    /v1/events/{ev}/allocations/{name}          401    401   401    yes yes       403        403     403  403  403     yes  403   401   401
+GET    /v1/events/{ev}/queue                       401    401   401    yes yes       403        403     403  403  403     yes  403   401   401
 GET    /v1/events/{ev}/moves                       401    401   401    yes yes       403        403     403  403  403     yes  403   401   401
 POST   /v1/events/{ev}/moves                       401    401   401    yes yes       403        403     403  403  403     yes  403   401   401
 DELETE /v1/events/{ev}/moves/{id}                  401    401   401    yes yes       403        403     403  403  403     yes  403   401   401

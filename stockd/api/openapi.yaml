@@ -634,6 +634,34 @@ paths:
         '404': {$ref: '#/components/responses/NotFound'}
         default: {$ref: '#/components/responses/Refused'}
 
+  /v1/events/{ev}/queue:
+    parameters: [{$ref: '#/components/parameters/EventPath'}]
+    get:
+      operationId: getQueue
+      tags: [catalog]
+      summary: Get the live state of an event's waiting room.
+      description: An event without a room gets 404.
+      security: [{apiKey: [organiser]}]
+      responses:
+        '200':
+          description: The queue.
+          content:
+            application/json:
+              schema:
+                type: object
+                additionalProperties: false
+                required: [room, state, shared, waiting, inside, max_active, rate]
+                properties:
+                  room: {type: string, description: The room's name.}
+                  state: {type: string, enum: [announced, lobby, drawing, open, paused, ended, passthrough, unavailable], description: '`unavailable` if no edge serves the room. The numbers are then 0.'}
+                  shared: {type: boolean, description: 'Other events sell through the room, and the numbers include their visitors.'}
+                  waiting: {type: integer, description: 'Places in the queue, including abandoned ones.'}
+                  inside: {type: integer, description: Admitted visitors.}
+                  max_active: {type: integer, description: The maximum number of admitted visitors.}
+                  rate: {type: number, description: The maximum number of admissions per second.}
+                  wait_s: {type: integer, description: The estimated wait of a visitor who joins now. Absent if it is unknown.}
+        default: {$ref: '#/components/responses/Refused'}
+
   /v1/events/{ev}/allocations:
     parameters: [{$ref: '#/components/parameters/EventPath'}]
     get:

@@ -41,6 +41,7 @@ func (s *server) eventRoutes() []route {
 		{http.MethodGet, "/v1/events/{ev}/changes", s.events.ListChanges, withKey, operate},
 		{http.MethodGet, "/v1/events/{ev}/allocations", s.events.ListAllocations, withKey, operate},
 		{http.MethodPut, "/v1/events/{ev}/allocations/{name}", s.events.SetAllocation, withKey, operate.withDryRun()},
+		{http.MethodGet, "/v1/events/{ev}/queue", s.events.GetQueue, withKey, operate},
 		{http.MethodGet, "/v1/events/{ev}/moves", s.events.ListMoves, withKey, operate},
 		{http.MethodPost, "/v1/events/{ev}/moves", s.events.MoveStock, withKey, operate.withDryRun()},
 		{http.MethodDelete, "/v1/events/{ev}/moves/{id}", s.events.CancelMove, withKey, operate.withDryRun()},

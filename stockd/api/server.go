@@ -92,7 +92,7 @@ func newServer(cfg Config) *server {
 func (s *server) addResources(cfg Config) {
 	s.admin = admin.New(s.Shared, admin.Config{Node: cfg.Node, Access: cfg.Access, SteerRoom: cfg.SteerRoom})
 	s.events = events.New(s.Shared, events.Config{Node: cfg.Node, Orders: cfg.Orders, Mail: cfg.Mail,
-		IssueCode: cfg.IssueCode, RefundWindow: cfg.RefundWindow})
+		IssueCode: cfg.IssueCode, RoomState: cfg.RoomState, RefundWindow: cfg.RefundWindow})
 	s.holds = holds.New(s.Shared, holds.Config{Node: cfg.Node, AccountRequired: cfg.AccountRequired,
 		StreamsMax: cfg.StreamsMax, Dial: cfg.Dial, Registry: cfg.Registry})
 	s.orders = orders.New(s.Shared, orders.Config{Orders: cfg.Orders, Contacts: cfg.Contacts, Mail: cfg.Mail,

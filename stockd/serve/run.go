@@ -50,7 +50,7 @@ func run(ctx context.Context, c config.Config, s config.Secrets, log *slog.Logge
 	settings := api.Config{
 		Node: apiNode{n, n.Ledger()}, Status: status.read, SteerRoom: rooms.rooms.Steer,
 		Orders: orders.service, Tokens: orders.tokens, RoomKeys: s.Rooms, Admits: rooms.rooms.Admits,
-		IssueCode: rooms.rooms.IssueCode, Log: log, Registry: registry,
+		IssueCode: rooms.rooms.IssueCode, RoomState: rooms.rooms.State, Log: log, Registry: registry,
 		Pages: orders.pages, ProviderTitles: c.Titles(), Admin: admin.Handler(), Finance: finance.New(n.Ledger()), Now: n.Now,
 		Accounts: s.Accounts, AccountRequired: c.AccountRequired, Pseudonyms: orders.limits,
 		Access:         n.Ledger(),

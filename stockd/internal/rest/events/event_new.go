@@ -326,8 +326,8 @@ func (s *Server) warnings(ctx context.Context, ev *rest.Event, b *EventBody) (li
 	warnOfRefundWindow(ev, s.Now(), s.RefundWindow, warn)
 	if ev.Room != "" {
 		if known, err := s.Node.RoomKnown(ctx, ev.Room); err == nil && !known {
-			warn("No edge has served the room %q yet. Check its name, or start its edge: without a pass of this "+
-				"room nobody can buy.", ev.Room)
+			warn("The waiting room %q does not exist yet. Nobody can buy online until the operator starts it. "+
+				"Check its name.", ev.Room)
 		}
 	}
 	if ev.Room == "" && ev.Limits[stock.DimensionAccount] > 0 && s.Accounts == nil {
