@@ -74,6 +74,17 @@ UPDATE ledger.tickets SET owner_ref = '' WHERE order_id = sqlc.arg(order_id) AND
 UPDATE ledger.tickets t SET owner_ref = '' FROM ledger.ticket_chain(sqlc.arg(ticket)::uuid) c
     WHERE t.id = c.ticket AND t.owner_ref <> '';
 
+-- name: StaffSessionDelete :exec
+-- @sqlc-vet-disable no-delete
+DELETE FROM ledger.staff_sessions WHERE hash = @hash;
+
+-- Deletes all expired sessions, and all but the newest sessions of one API key.
+-- name: StaffSessionsPrune :exec
+-- @sqlc-vet-disable no-delete
+DELETE FROM ledger.staff_sessions s WHERE s.expires_at <= @now::timestamptz OR s.hash = ANY (ARRAY(
+    SELECT x.hash FROM ledger.staff_sessions x WHERE x.api_key = @api_key::uuid
+     ORDER BY x.created_at DESC OFFSET @keep::int));
+
 -- name: BodiesErase :execrows
 -- @sqlc-vet-disable no-delete
 DELETE FROM ledger.payment_event_bodies b USING ledger.payment_events e

@@ -89,6 +89,7 @@ func (s *server) wrap(rt route) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		rec := &recorder{ResponseWriter: w}
 		start := s.Now()
+		r = rest.WithoutBuyerCookies(r)
 		err := s.limitRead(rt, r)
 		if err == nil && r.URL.RawQuery != "" {
 			rec.warning, err = checkQuery(name, r.URL.RawQuery)

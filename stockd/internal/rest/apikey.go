@@ -1,6 +1,7 @@
 package rest
 
 import (
+	"context"
 	"crypto/sha256"
 	"encoding/json"
 	"errors"
@@ -81,29 +82,39 @@ func unauthorized(detail string) *problem.Problem {
 // MissingKey returns the problem for a request without an API key.
 func MissingKey() error { return unauthorized("Send an API key: Authorization: Bearer <key>.") }
 
-// LookupKey returns the API key of a request. ok is false if the request has none.
+// LookupKey returns the API key of a request, or of its staff session. ok is false if the request has neither.
 func (s *Shared) LookupKey(r *http.Request) (key Key, ok bool, err error) {
 	text, ok := BearerToken(r)
 	if !ok {
 		return Key{}, false, nil
 	}
+	if strings.HasPrefix(text, sessionPrefix) {
+		key, err = s.sessionKey(r, text)
+	} else {
+		key, err = s.findKey(r.Context(), text)
+	}
 	sum := sha256.Sum256([]byte(text))
-	found, err := s.Node.APIKeyFind(r.Context(), text)
-	if errors.Is(err, ledger.ErrNotFound) {
+	if err == nil {
+		s.KnownKeys.Add(sum, struct{}{})
+	} else if _, rejected := errors.AsType[*problem.Problem](err); rejected {
 		s.KnownKeys.Remove(sum)
-		return Key{}, true, unauthorized("The API key is unknown or was revoked.")
 	}
-	if err != nil {
-		return Key{}, true, err
-	}
-	key = Key(found)
-	if !key.EndsAt.IsZero() && !s.Now().Before(key.EndsAt) {
-		s.KnownKeys.Remove(sum)
-		return Key{}, true, unauthorized(fmt.Sprintf("The API key %s expired at %s. Ask the operator for a new one.",
+	return key, true, err
+}
+
+// findKey returns the valid API key with the given secret.
+func (s *Shared) findKey(ctx context.Context, secret string) (Key, error) {
+	key, err := s.Node.APIKeyFind(ctx, secret)
+	switch {
+	case errors.Is(err, ledger.ErrNotFound):
+		return Key{}, unauthorized("The API key is unknown or was revoked.")
+	case err != nil:
+		return Key{}, err
+	case !key.EndsAt.IsZero() && !s.Now().Before(key.EndsAt):
+		return Key{}, unauthorized(fmt.Sprintf("The API key %s expired at %s. Ask the operator for a new one.",
 			key.Name, key.EndsAt.UTC().Format("2006-01-02 15:04 MST")))
 	}
-	s.KnownKeys.Add(sum, struct{}{})
-	return key, true, nil
+	return Key(key), nil
 }
 
 // RequireKey returns the request's API key if it has one of the scopes. The key may belong to an organiser, so the

@@ -55,8 +55,12 @@ func CookieName(id string) string {
 }
 
 // SetTokenCookie stores a token in an HttpOnly cookie. It uses SameSite=Lax, because the return from the payment
-// provider is a cross-site navigation.
+// provider is a cross-site navigation. A staff session gets no cookie: it would outlast the session, and open the
+// orders of the counter's customers in the shop.
 func (s *Shared) SetTokenCookie(w http.ResponseWriter, r *http.Request, id, token string, until time.Time) {
+	if _, staff := SessionToken(r); staff {
+		return
+	}
 	http.SetCookie(w, &http.Cookie{
 		Name: CookieName(id), Value: token, Path: "/v1/", HttpOnly: true, Secure: s.IsSecure(r),
 		SameSite: http.SameSiteLaxMode,

@@ -2,8 +2,8 @@
 // keys.
 //
 // It serves static files and defines Status, the JSON document that the dashboard polls. The API authenticates those
-// requests and fills in the Status. The page itself is public and contains no data: it prompts for an API key, keeps it
-// in memory only, and sends it as a bearer token with every request.
+// requests and fills in the Status. The page itself is public and contains no data: it prompts for an API key, and
+// exchanges it for a session (POST /v1/session).
 //
 // EdgeHandler serves the live page of a single edge, which shares styles, charts and controls with these pages. The
 // package imports nothing from this module, so that the edge can import it.

@@ -161,10 +161,11 @@ func (s *Server) batchWarnings(ctx context.Context, ev *rest.Event, b *codesBody
 		list = append(list, "Words and serial numbers can be guessed. Use random codes for anything of value.")
 	}
 	if len(b.Codes) == 1 && b.Terms.Uses == nil {
-		list = append(list, "The code is valid for one ticket. Set uses for more; 0 is no limit.")
+		list = append(list, "The code is valid for one ticket. Allow more uses, or 0 for no limit.")
 	}
 	if b.Terms.Presale && ev.State == rest.StateDraft {
-		list = append(list, "The event is a draft, so nobody can buy. Open it: others still wait for opens_at.")
+		list = append(list, "The event is a draft, so the codes do not work yet. Once you open sales, they work at once, "+
+			"and everybody else waits for the start of sales.")
 	}
 	if b.Terms.Places > 0 {
 		if known, err := s.Node.RoomKnown(ctx, ev.Room); err == nil && !known {

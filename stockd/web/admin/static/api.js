@@ -1,6 +1,6 @@
 // Calls to the API with the key of the person who has signed in.
 
-let key = null; // only here: what the browser stores, other pages of the same site can read
+let key = null; // an API key, which is never stored, or the token of a session
 // Tabs that were open before an upgrade may have one.
 for (const name of ['api_key', 'finance_key']) sessionStorage.removeItem(name);
 
@@ -16,6 +16,10 @@ export async function signIn(text) {
   if (/[^!-~]/.test(text)) throw new Error('This is not an API key. Copy the whole key: it begins with trk_.');
   key = text;
   me = await get('/v1/me');
+}
+
+export function useSession(token) {
+  key = token;
 }
 
 export function signOut() {
@@ -36,7 +40,8 @@ async function problemOf(answer) {
  * Sends a request, and retries while the server is busy. A write whose outcome is unknown keeps its Idempotency-Key,
  * so pressing the button again does not do it twice. Throws an Error with the members of the problem document.
  */
-async function send(method, path, {query = {}, body, headers = {}} = {}) {
+async function send(method, path, {query = {}, body, headers = {}, cookies = key?.startsWith('trs_')} = {}) {
+  const sender = key;
   const search = String(new URLSearchParams(Object.entries(query).filter(([, value]) => value)));
   const url = search ? `${path}?${search}` : path;
   const file = body instanceof File;
@@ -54,14 +59,16 @@ async function send(method, path, {query = {}, body, headers = {}} = {}) {
   for (let n = 1; ; n += 1) {
     const late = new AbortController();
     const timer = setTimeout(() => late.abort(), file ? 120_000 : 30_000);
-    const answer = await fetch(url, {method, headers: sent, body: content, cache: 'no-store', credentials: 'omit',
-      signal: late.signal}).catch(() => null);
+    const answer = await fetch(url, {method, headers: sent, body: content, cache: 'no-store',
+      credentials: cookies ? 'same-origin' : 'omit', signal: late.signal}).catch(() => null);
     clearTimeout(timer);
     const problem = !answer?.ok && await problemOf(answer);
     const open = problem && (!answer || answer.status >= 500 || problem.retry_after_ms !== undefined);
     if (!open) undecided.delete(request);
     if (!problem) return answer;
-    if (problem.type?.endsWith('unauthorized')) dispatchEvent(new CustomEvent('refused', {detail: problem.message}));
+    if (problem.type?.endsWith('unauthorized') && sender === key) {
+      dispatchEvent(new CustomEvent('refused', {detail: problem.message}));
+    }
     const atWork = problem.type?.endsWith('key-in-flight') && n < triesAtWork;
     if (!open || (n >= tries && !atWork) || late.signal.aborted) throw problem;
     await pause(Math.min(Math.max(problem.retry_after_ms ?? 0, 200 * n), 2000));

@@ -1,5 +1,5 @@
 // One sign-in and one navigation for all pages.
-import {me, may, signIn, signOut} from './api.js';
+import {me, may, signOut} from './api.js';
 import {counterPage} from './counter.js';
 import {$, element, fill, button, link, say} from './dom.js';
 import {eventsPage} from './events.js';
@@ -7,6 +7,7 @@ import {financePage} from './finance.js';
 import {keysPage} from './keys.js';
 import {livePage} from './live.js';
 import {ordersPage} from './orders.js';
+import {endSession, forgetSession, onSessionChange, resumeSession, startSession} from './session.js';
 
 const pages = [
   {path: '/admin', title: 'Live', roles: ['ops'], open: livePage},
@@ -40,7 +41,10 @@ async function show() {
   const {signal} = shown;
   const mine = pages.filter((p) => may(...p.roles));
   let page = mine.find((p) => p.path === location.pathname);
-  if (!mine.length) return door('This key is for a program: its role has no page.');
+  if (!mine.length) {
+    endSession();
+    return door('This key is for a program: its role has no page.');
+  }
   if (!page) {
     page = may('organiser') ? mine[0] : mine.at(-1);
     history.replaceState(null, '', page.path);
@@ -72,7 +76,7 @@ function frame() {
   $('who').textContent = [me?.person, me?.organiser].filter(Boolean).join(' · ');
 }
 
-/** Signs out, and leaves nothing of the person on the page. */
+/** Shows the sign-in form, and leaves nothing of the person on the page. */
 function door(error = '') {
   leave();
   signOut();
@@ -84,13 +88,40 @@ function door(error = '') {
   $('key').focus();
 }
 
+/** Opens the pages of the stored session. If the server is unavailable, the session stays for the next reload. */
+async function resume() {
+  try {
+    await resumeSession();
+  } catch (problem) {
+    return door(problem.message);
+  }
+  if (!me) return door();
+  frame();
+  return show();
+}
+
 $('sign-in').onsubmit = (e) => {
   e.preventDefault();
-  signIn($('key').value.trim()).then(() => { frame(); show(); }, (problem) => door(problem.message));
+  startSession($('key').value.trim()).then((lasting) => {
+    frame();
+    if (!lasting) say('You are signed in only in this tab, until you reload it.');
+    show();
+  }, (problem) => door(problem.message));
   $('key').value = '';
 };
-$('sign-out').onclick = () => mayLeave() && door();
-addEventListener('refused', (e) => door(e.detail));
+$('sign-out').onclick = () => {
+  if (!mayLeave()) return;
+  endSession();
+  door();
+};
+addEventListener('refused', (e) => {
+  forgetSession();
+  door(e.detail);
+});
+onSessionChange(() => {
+  door();
+  resume();
+});
 addEventListener('popstate', show);
 addEventListener('click', (e) => {
   const a = e.target.closest('a[href^="/admin"]');
@@ -98,4 +129,4 @@ addEventListener('click', (e) => {
   e.preventDefault();
   if (mayLeave()) go(a.href);
 });
-door();
+resume();

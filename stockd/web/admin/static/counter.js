@@ -69,7 +69,7 @@ class Counter {
     const counts = this.types.map((type, i) => ({type, quantity: Number(v[`count-${i}`])})).filter((c) => c.quantity);
     const types = counts.flatMap((c) => Array(c.quantity).fill(c.type));
     const seats = [...this.map.chosen];
-    if (!types.length) throw wrong('count-0', wordFor(this.event, 'Say how many tickets.'));
+    if (!types.length) throw new Error(wordFor(this.event, 'Enter the number of tickets.'));
     if (seats.length && seats.length !== types.length) {
       throw new Error(`You have chosen ${count(seats.length, 'seat')} for ${count(types.length, 'ticket')}.`);
     }

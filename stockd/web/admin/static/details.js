@@ -1,8 +1,9 @@
 // The texts, picture, times and limits of an event; postponing and cancelling it.
 import {get, post, blobOf, pathOf} from './api.js';
+import {cancellationCard, confirmCancellation} from './cancel.js';
 import {element, fill, div, button, card, hint, warnings} from './dom.js';
 import {form, field, check, grid, dialog, reasonField, wrong} from './form.js';
-import {count, money, number, when, wordFor, zoneOf} from './format.js';
+import {when, wordFor, zoneOf} from './format.js';
 import {review} from './sale.js';
 import {timeField, timeIn, zoneField} from './times.js';
 
@@ -70,29 +71,14 @@ function ending({event, again}) {
       && (!tried.warnings
         || dialog({title: 'Is this what you mean?', submit, action: () => move()}, warnings(tried.warnings)));
   };
-  const cancel = () => dialog({title: `Cancel ${event.name}?`, submit: 'Cancel and refund', cancel: 'Keep the event',
-    action: ({reason}) => post(pathOf(event, '/cancellation'), {reason})},
-  element('p', {}, event.goods ? 'Every order is refunded, including those that you have shipped.'
-    : 'All tickets become void, and everybody gets their money back.'),
-  reasonField({required: true, help: 'Buyers read it.'}), check('I know that this is final', 'sure', {required: true}));
   return card(['If it cannot take place',
     !event.goods && button('Move to another date', async () => await postpone() && again()),
-    button('Cancel the event', async () => await cancel() && again())]);
-}
-
-async function cancelled({event, again}) {
-  const c = await get(pathOf(event, '/cancellation'));
-  const [sent, amountSent] = [c.sent - (c.box_office ?? 0), c.amount_sent - (c.amount_box_office ?? 0)];
-  return card(['This event is cancelled', !c.finished_at && button('Refresh', again)], element('p', {}, c.reason),
-    hint(`${number(sent)} of ${count(c.refunds, 'refund')} sent: ${money(amountSent, c.currency)}. `,
-      c.external ? `The shop must pay back ${money(c.amount_external, c.currency)}. ` : '',
-      c.box_office ? `The box office must pay back ${money(c.amount_box_office, c.currency)}. ` : '',
-      c.finished_at ? 'Nothing is open.' : `${count(c.open, 'order')} still open.`));
+    button('Cancel the event', async () => await confirmCancellation(event) && again())]);
 }
 
 export function detailsTab(page) {
   const {event} = page;
-  if (event.cancelled_at) return cancelled(page);
+  if (event.cancelled_at) return cancellationCard(page);
   const zone = zoneOf(event);
   const picture = div('picture');
   const show = async (blob) => fill(picture, blob && element('img', {src: await dataURL(blob), alt: event.name}));

@@ -1,6 +1,6 @@
 // The elements that all pages are made of. Text always goes in as text.
 import {download} from './api.js';
-import {number} from './format.js';
+import {number, withLabels} from './format.js';
 
 export const $ = (id) => document.getElementById(id);
 
@@ -19,7 +19,7 @@ export const div = (className, ...children) => element('div', {className}, child
 export const hint = (...text) => element('p', {className: 'hint'}, text);
 export const link = (text, href, current) => element('a', {href, ariaCurrent: current ? 'page' : null}, text);
 export const twoLines = (first, second) => [first, second && element('small', {}, second)];
-export const warnings = (list = []) => list.map((text) => element('p', {className: 'alarm'}, text));
+export const warnings = (list = []) => list.map((text) => element('p', {className: 'alarm'}, withLabels(text)));
 
 /** A card with a heading; title may be [heading, ...buttons]. */
 export function card(title, ...content) {

@@ -65,3 +65,13 @@ export const wordFor = (event, text) =>
   (event.goods ? text.replaceAll('ticket', 'item').replaceAll('Ticket', 'Item') : text);
 
 export const accessWords = {everybody: 'Everybody', code: 'With a code', key: 'Box office only', nobody: 'Nobody'};
+
+const fieldLabels = {
+  opens_at: 'Sales start', sales_until: 'Sales end', refunds_until: 'Refunds until', starts_at: 'Start', ends_at: 'End',
+  doors_at: 'Doors open', hold_ttl_s: 'Time to pay', max_hold_ttl_s: 'Longest hold', time_zone: 'Time zone',
+  'limits.tid': 'Limit per visitor', 'limits.account': 'Limit per account', 'limits.document': 'Limit per ID document',
+};
+
+/** Replaces the field names in a message of the API with the labels that these pages use. */
+export const withLabels = (text) => text.replace(/\blimits\.[a-z]+|\b[a-z]+(?:_[a-z]+)+\b/g,
+  (name) => (Object.hasOwn(fieldLabels, name) ? `“${fieldLabels[name]}”` : name));

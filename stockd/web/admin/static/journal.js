@@ -3,7 +3,7 @@ import {get, pathOf} from './api.js';
 import {describe} from './codes.js';
 import {element, fill, div, button, card, table, twoLines} from './dom.js';
 import {field, check} from './form.js';
-import {atVenue, when, zoneOf} from './format.js';
+import {accessWords, atVenue, when, zoneOf} from './format.js';
 import {members} from './sale.js';
 
 const deeds = {
@@ -20,20 +20,43 @@ const deeds = {
   'ticket.read': 'Read tickets', 'ticket.print': 'Printed tickets', 'ticket.name': 'Changed the name on a ticket',
   'ticket.offer': 'Offered a ticket', 'ticket.offer.cancel': 'Withdrew the offer of a ticket',
   'ticket.transfer': 'Transferred a ticket', 'guests.read': 'Read the guest list',
+  'buyers.read': 'Read the list of buyers', 'buyers.export': 'Exported the list of buyers',
+  'hold.extend': 'Extended a hold', 'order.offer': 'Answered an offer of other seats',
+  'payment.external': 'Recorded a payment in another shop', 'payment.outcome': 'Reported the outcome of a payment',
+  'refund.paid': 'Paid a refund directly',
 };
+const stateDeeds = {on_sale: 'Opened sales', paused: 'Paused sales', closed: 'Closed sales'};
+const nameRules = {none: 'No names on tickets', optional: 'Names are optional', required: 'Names are required'};
 const routine = /^(hold\.|order\.open|payment\.start)/;
 const rowsAtOnce = 100;
 const requestsAtOnce = 100; // a shop that sells with a key leaves an entry for each hold
 
+const labelOf = (name) => (Object.hasOwn(members, name) ? members[name] : name.replaceAll('_', ' '));
+
+/** Describes the detail of an event.change, such as "on_sale, no doors_at, limits/tid 4". */
+function describeChange(detail) {
+  const state = detail.match(/(?:^|, )(on_sale|paused|closed)(?=, |$)/);
+  const what = (state ? detail.replace(state[0], '').replace(/^, /, '') : detail)
+    .replace(/(?<=^|, )picture \S+?(?=,|$)/, 'Picture').replace(/(?<=ttl_s )\d+/g, '$& s')
+    .replace(/(?<=(?:^|, )access\/[^,]+ )[a-z]+(?=,|$)/g, (access) => `(${accessWords[access] ?? access})`)
+    .replace(/(?<=^|, )limits\/([a-z]+)/g, (all, by) => `Limit per ${labelOf(by)}:`)
+    .replace(/(?<=^|, )no ([a-z_]+)(?=,|$)/g,
+      (all, name) => (Object.hasOwn(members, name) ? `${members[name]}: removed` : all))
+    .replace(/(?<=^|, )([a-z_]+)[ /]/g,
+      (all, name) => (Object.hasOwn(members, name) || name.includes('_') ? `${labelOf(name)}: ` : all));
+  return [stateDeeds[state?.[1]] ?? deeds['event.change'], what];
+}
+
 /** An entry in the words of this page. */
 function inWords(event, {action, detail = '', subject}) {
   let [what, why] = action === 'event.cancel' ? ['', detail] : detail.split(/; reason: (.*)/s);
-  const deed = action === 'stock.move' && / at \S+Z$/.test(what) ? 'Planned a move' : deeds[action] ?? action;
+  let deed = action === 'stock.move' && / at \S+Z$/.test(what) ? 'Planned a move'
+    : deeds[action] ?? action[0].toUpperCase() + action.slice(1).replace(/[._]/g, ' ');
   if (action === 'codes.create') what = what.replace(/\{.*\}$/s, (t) => describe(event, JSON.parse(t)).join(' · '));
-  if (action === 'event.change') {
-    what = what.replace(/(?<=^|, )picture \S+?(?=,|$)/, 'Picture').replace(/(?<=ttl_s )\d+/g, '$& s')
-      .replace(/(?<=^|, )([a-z_]+)[ /]/g, (all, name) => (Object.hasOwn(members, name) ? `${members[name]}: ` : all));
-  }
+  if (action === 'event.change') [deed, what] = describeChange(what);
+  if (action === 'event.ticket_rules') what = nameRules[what] ?? what;
+  if (action === 'allocation.set') what = what.replace(/access (\w+)$/, (all, access) => accessWords[access] ?? all);
+  if (action === 'payment.outcome') what = what.replace(/charged_back$/, 'charged back');
   if (subject.startsWith('ord_')) {
     what = [`Order ${subject.slice(-12)}`, !what.startsWith('ref_') && what].filter(Boolean).join(', ');
   }

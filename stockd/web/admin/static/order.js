@@ -4,6 +4,7 @@ import {billingFields} from './billing.js';
 import {element, div, badge, button, card, hint, link, redraw, say, table, twoLines, warnings} from './dom.js';
 import {field, check, dialog, copyDialog, withSite} from './form.js';
 import {cost, money, placeOf, when, zoneOf} from './format.js';
+import {hasRefundableLines, readOrder, refundObstacle, refundOrder} from './refund.js';
 import {papers} from './till.js';
 
 export const spoken = (number) => number.replace(/.{4}\B/g, '$& ');
@@ -12,6 +13,7 @@ export const stateOf = ({state}, goods) =>
 
 const mailStates = {queued: 'Waiting to be sent', sent: 'Sent', failed: 'Not delivered. Check the address.'};
 const paymentStates = {created: 'started', captured: 'paid', voided: 'cancelled'};
+const refundStates = {decided: 'pending'};
 const languages = new Intl.DisplayNames('en', {type: 'language'});
 
 const facts = (pairs) => element('dl', {className: 'facts'}, Object.entries(pairs).map(([name, value]) =>
@@ -66,8 +68,17 @@ function buyerCard({order, event, found, refresh}) {
       act('Make a link', share), act('Billing details', bill)));
 }
 
+function refundNote(refund) {
+  if (refund.paid_directly) return 'Paid directly';
+  return refund.rejected ? 'The provider rejected it. Tell your operator.'
+    : refund.state === 'failed' && 'The provider could not send it yet.';
+}
+
 function cards(shown) {
-  const {order, event: {goods}} = shown;
+  const {order, event: {goods}, refresh} = shown;
+  const obstacle = refundObstacle(order);
+  const refund = button('Refund', () => refundOrder(order.id).finally(refresh),
+    {className: 'quiet small', ariaLabel: 'Refund'});
   const title = goods ? 'Items' : 'Seats';
   const amount = (minor) => money(minor, order.currency);
   return [
@@ -75,9 +86,11 @@ function cards(shown) {
     (order.reference || order.metadata) && card('Reference and metadata', facts({'Reference': order.reference}),
       order.metadata && facts(order.metadata)),
     card([title, stateOf(order, goods),
-      may('box_office') && order.state === 'issued' && papers(order.id, order.number, goods)],
+      may('box_office') && order.state === 'issued' && papers(order.id, order.number, goods),
+      hasRefundableLines(order) && !obstacle && refund], obstacle && warnings([obstacle]),
       table(title, [goods ? 'Item' : 'Place', '#Price'], order.lines.map((l) => [
-        twoLines([placeOf(l), ' ', l.state && badge(l.state)],
+        twoLines([placeOf(l), [l.state, l.checked_in && 'checked_in', l.transferred && 'transferred']
+          .map((state) => state && [' ', badge(state)])],
           [l.category, l.type, l.space].filter(Boolean).join(' · ')),
         amount(cost(l.price)),
       ]), {total: ['Total', amount(order.total)]})),
@@ -85,7 +98,8 @@ function cards(shown) {
       ...order.payments.map((p) =>
         [twoLines('Payment', p.provider), badge(paymentStates[p.state] ?? p.state), twoLines(p.id, p.reference),
           amount(order.total)]),
-      ...(order.refunds ?? []).map((r) => [twoLines('Refund', r.reason), badge(r.state), r.id, amount(-r.amount)]),
+      ...(order.refunds ?? []).map((r) => [twoLines('Refund', r.reason),
+        twoLines(badge(refundStates[r.state] ?? r.state), refundNote(r)), r.id, amount(-r.amount || 0)]),
     ], {empty: 'Nobody has started to pay.'})),
   ];
 }
@@ -97,9 +111,9 @@ export async function orderPage({put, query, signal}) {
   const event = await get(`/v1/events/${found.event}`);
   const host = element('div', {id: 'order', className: 'stack'});
   const refresh = async () => {
-    const order = await get(`/v1/orders/${id}`);
+    const order = await readOrder(id);
     if (document.querySelector('dialog[open]')) return; // it gives the focus back to its button
-    redraw(host, [order.version, order.mail, order.payments, order.refunds, found],
+    redraw(host, [order.version, order.lines, order.mail, order.payments, order.refunds, found],
       () => cards({order, event, found, refresh}));
   };
   await refresh();
@@ -107,6 +121,7 @@ export async function orderPage({put, query, signal}) {
     element('h1', {}, 'Order ', element('span', {className: 'whole'}, spoken(found.number))),
     hint(`${event.name}`, !event.goods && `, ${when(event.starts_at, zoneOf(event))}`,
       ` · ordered ${when(found.created_at)}`)),
-  link('Back to the search', '/admin/orders')), host);
+  div('links', link('All buyers', `/admin/events?event=${event.slug}&tab=buyers`),
+    link('Back to the search', '/admin/orders'))), host);
   keepFresh(signal, refresh);
 }

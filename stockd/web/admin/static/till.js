@@ -1,8 +1,9 @@
 // The till report of a day, and its sales with their tickets, receipts and refunds.
-import {get, post, download} from './api.js';
-import {element, fill, button, card, hint, rowButton, say, sheetButtons, table, twoLines} from './dom.js';
-import {field, check, group, dialog, reasonField, wrong} from './form.js';
-import {cost, money, placeOf, wordFor} from './format.js';
+import {get, download} from './api.js';
+import {element, fill, button, card, rowButton, say, sheetButtons, table, twoLines} from './dom.js';
+import {field} from './form.js';
+import {money} from './format.js';
+import {refundOrder} from './refund.js';
 
 export const methods = {cash: 'Cash', card: 'Card', invoice: 'Invoice', free: 'Free'};
 const holdings = {cash: 'Cash on hand', card: 'Card payments', invoice: 'Open invoices'};
@@ -11,29 +12,6 @@ const most = 20; // sales that are listed
 export const papers = (id, number, goods) => (goods ? ['Receipt'] : ['Tickets', 'Receipt']).map((text) =>
   rowButton(text, number,
     () => download(`${text.toLowerCase()}-${number}.pdf`, `/v1/orders/${id}/${text.toLowerCase()}.pdf`)));
-
-async function refund(sale) {
-  const order = await get(`/v1/orders/${sale.order}`);
-  const lines = order.lines.filter((line) => !line.state);
-  const kind = {goods: Boolean(order.lines[0]?.sku)};
-  if (!lines.length) throw new Error(wordFor(kind, 'All tickets of this order are refunded already.'));
-  const action = async ({reason}, all) => {
-    const back = all('items').map((i) => lines[i]);
-    if (!back.length) throw wrong('', wordFor(kind, 'Tick the tickets that come back.'));
-    await post(`/v1/orders/${order.id}/refunds`,
-      {reason, items: back.map(({seat, area, unit}) => ({seat, area, unit}))});
-    const amount = back.reduce((n, line) => n + cost(line.price), 0);
-    say(`${kind.goods ? '' : 'The tickets are void. '}Pay back ${money(amount, order.currency)} (${sale.method}).`);
-  };
-  if (!order.total) {
-    return dialog({title: `Take back order ${order.number}?`, submit: 'Take back',
-      action: () => post(`/v1/orders/${order.id}/cancel`)}, !kind.goods && hint('Its free tickets become void.'));
-  }
-  return dialog({title: `Refund of order ${order.number}`, submit: 'Refund', action},
-    group(wordFor(kind, 'Tickets that come back'), lines.map((line, value) =>
-      check(`${placeOf(line)}, ${line.type}: ${money(cost(line.price), order.currency)}`, 'items', {value}))),
-    reasonField());
-}
 
 /** The cards of the till, and refresh to read them again. */
 export async function till(events) {
@@ -46,7 +24,7 @@ export async function till(events) {
       twoLines(r.number, r.event), twoLines(new Date(r.at).toLocaleTimeString([], {timeStyle: 'short'}), r.person),
       twoLines(methods[r.method], r.reference), r.tickets - r.returned, money(r.net, r.currency),
       r.tickets > 0 && [papers(r.order, r.number, goods.has(r.event)),
-        rowButton('Refund', r.number, async () => await refund(r) && refresh())],
+        rowButton('Refund', r.number, async () => await refundOrder(r.order, r.method) && refresh())],
     ]), {empty: 'No sales.'}));
   const refresh = async () => {
     const asked = day;
