@@ -105,7 +105,8 @@ var otherTables = map[string]string{
 	outbox`: "pending work and lookups, which no posting is derived from",
 	`sandbox_payments sandbox_refunds`:                            "the accounts of the test provider",
 	`billing contacts guests ticket_holders payment_event_bodies`: erasable,
-	`charts sections catalog_version sess idempotency flush_conflicts waitlist api_keys order_states order_transitions
+	`staff_sessions
+	charts sections catalog_version sess idempotency flush_conflicts waitlist api_keys order_states order_transitions
 	checkins rooms room_snapshots room_batches room_lobby room_log room_access ticket_rules ticket_offers ticket_transfers
 	function_sets business_day_ends limits_key event_pictures event_changes mails mail_notices mail_switch identity
 	loss_evidence loss_reports quarantine key_origins feed feed_state feed_staged feed_sold_out feed_webhooks

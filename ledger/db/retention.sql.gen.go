@@ -482,6 +482,29 @@ func (q *Queries) SandboxReturnURLsExpire(ctx context.Context, before time.Time,
 	return err
 }
 
+const StaffSessionDelete = `-- name: StaffSessionDelete :exec
+DELETE FROM ledger.staff_sessions WHERE hash = $1
+`
+
+// @sqlc-vet-disable no-delete
+func (q *Queries) StaffSessionDelete(ctx context.Context, hash []byte) error {
+	_, err := q.db.ExecContext(ctx, StaffSessionDelete, hash)
+	return err
+}
+
+const StaffSessionsPrune = `-- name: StaffSessionsPrune :exec
+DELETE FROM ledger.staff_sessions s WHERE s.expires_at <= $1::timestamptz OR s.hash = ANY (ARRAY(
+    SELECT x.hash FROM ledger.staff_sessions x WHERE x.api_key = $2::uuid
+     ORDER BY x.created_at DESC OFFSET $3::int))
+`
+
+// Deletes all expired sessions, and all but the newest sessions of one API key.
+// @sqlc-vet-disable no-delete
+func (q *Queries) StaffSessionsPrune(ctx context.Context, now time.Time, apiKey uuid.UUID, keep int32) error {
+	_, err := q.db.ExecContext(ctx, StaffSessionsPrune, now, apiKey, keep)
+	return err
+}
+
 const TicketToErase = `-- name: TicketToErase :many
 SELECT o.id, e.starts_at::timestamptz AS starts_at,
     EXISTS (SELECT 1 FROM ledger.ticket_chain(t.id) c JOIN ledger.tickets x ON x.id = c.ticket

@@ -75,6 +75,10 @@ POST   /v1/holds/{id}/payments                     401    401   401    yes yes  
 POST   /v1/payment-outcomes                        401    401   401    yes yes       yes        403     yes  403  403     yes  yes   401   401
 GET    /v1/orders                                  yes    yes   yes    yes yes       yes        yes     yes  yes  yes     yes  yes   yes   yes
 GET    /v1/events/{ev}/orders                      401    401   401    yes yes       yes        yes     yes  403  yes     yes  403   401   401
+GET    /v1/events/{ev}/buyers                      401    401   401    yes yes       yes        yes     403  403  403     yes  403   401   401
+GET    /v1/events/{ev}/buyers/totals               401    401   401    yes yes       yes        yes     403  403  403     yes  403   401   401
+GET    /v1/events/{ev}/buyers/export               401    401   401    yes yes       yes        yes     403  403  403     yes  403   401   401
+GET    /v1/orders/{id}/ticket-states               401    401   401    yes yes       yes        yes     403  403  403     yes  404   401   401
 POST   /v1/order-searches                          401    401   401    yes yes       yes        yes     403  403  403     yes  yes   401   401
 PATCH  /v1/orders/{id}/buyer                       401    401   401    yes yes       yes        yes     403  403  403     yes  404   401   401
 GET    /v1/orders/{id}                             403    403   yes    yes yes       yes        yes     403  403  403     yes  404   401   401
@@ -107,6 +111,8 @@ GET    /v1/rooms                                   401    401   401    yes yes  
 PATCH  /v1/rooms/{room}                            401    401   401    yes 403       403        403     403  403  403     403  403   401   401
 POST   /v1/rooms/{room}/changes                    401    401   401    yes 403       403        403     403  403  403     403  403   401   401
 GET    /v1/me                                      401    401   401    yes yes       yes        yes     yes  yes  yes     yes  yes   401   401
+POST   /v1/session                                 401    401   401    yes yes       yes        yes     yes  yes  yes     yes  yes   401   401
+DELETE /v1/session                                 401    401   401    yes yes       yes        yes     yes  yes  yes     yes  yes   401   401
 GET    /v1/keys                                    401    401   401    yes yes       403        403     403  403  403     yes  yes   401   401
 POST   /v1/keys                                    401    401   401    yes yes       403        403     403  403  403     yes  yes   401   401
 DELETE /v1/keys/{name}                             401    401   401    yes yes       403        403     403  403  403     yes  404   401   401

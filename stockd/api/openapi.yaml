@@ -527,6 +527,129 @@ paths:
         '503': {$ref: '#/components/responses/Unavailable'}
         default: {$ref: '#/components/responses/Refused'}
 
+  /v1/events/{ev}/buyers:
+    parameters: [{$ref: '#/components/parameters/EventPath'}]
+    get:
+      operationId: listBuyers
+      tags: [operation]
+      summary: List an event's paid orders with their buyers, newest first.
+      description: Includes guests, and orders that were refunded or disputed later. An erased contact is empty. The audit log records `buyers.read`.
+      security: [{apiKey: [support]}]
+      parameters:
+        - {name: limit, in: query, schema: {type: integer, minimum: 1, maximum: 500, default: 50}}
+        - {name: starting_after, in: query, description: The `next_cursor` of the previous page., schema: {type: string}}
+      responses:
+        '200':
+          description: One page.
+          content:
+            application/json:
+              schema:
+                type: object
+                additionalProperties: false
+                required: [orders, has_more]
+                properties:
+                  has_more: {type: boolean}
+                  next_cursor: {type: string}
+                  orders:
+                    type: array
+                    items:
+                      type: object
+                      additionalProperties: false
+                      required: [id, number, created_at, buyer, state, tickets, checked_in, total, refunded, currency]
+                      properties:
+                        id: {$ref: '#/components/schemas/OrderID'}
+                        number: {type: string}
+                        created_at: {type: string, format: date-time}
+                        buyer:
+                          type: object
+                          additionalProperties: false
+                          properties:
+                            name: {type: string}
+                            email: {type: string}
+                            language: {type: string}
+                            unreadable: {type: boolean, description: The key that encrypted the contact is no longer configured.}
+                        state: {type: string, enum: [paid, issued, refunding, refunded, disputed]}
+                        tickets: {type: integer, description: The lines that are not refunded.}
+                        checked_in: {type: integer, description: How many of those are checked in.}
+                        total: {$ref: '#/components/schemas/Amount'}
+                        refunded: {description: The price of the lines that were refunded or charged back., $ref: '#/components/schemas/Amount'}
+                        currency: {type: string}
+        default: {$ref: '#/components/responses/Refused'}
+
+  /v1/events/{ev}/buyers/totals:
+    parameters: [{$ref: '#/components/parameters/EventPath'}]
+    get:
+      operationId: getBuyerTotals
+      tags: [operation]
+      summary: Count an event's paid orders and their value, without what was refunded.
+      security: [{apiKey: [support]}]
+      responses:
+        '200':
+          description: The totals, which are also what a cancellation would refund.
+          content:
+            application/json:
+              schema:
+                type: object
+                additionalProperties: false
+                required: [orders, tickets, amount, currency, cancelled_orders, cancelled_amount]
+                properties:
+                  orders: {type: integer}
+                  tickets: {type: integer}
+                  amount: {$ref: '#/components/schemas/Amount'}
+                  currency: {type: string}
+                  cancelled_orders: {type: integer, description: The orders that the event's cancellation has refunded so far.}
+                  cancelled_amount: {$ref: '#/components/schemas/Amount'}
+        default: {$ref: '#/components/responses/Refused'}
+
+  /v1/events/{ev}/buyers/export:
+    parameters: [{$ref: '#/components/parameters/EventPath'}]
+    get:
+      operationId: exportBuyers
+      tags: [operation]
+      summary: Download all buyers of an event as a spreadsheet.
+      description: |
+        The rows are those of listBuyers, with times in the event's time zone and amounts in major units. Cells are never formulas. A node runs two exports at
+        once, and responds to further ones with 429. The audit log records `buyers.export`.
+      security: [{apiKey: [support]}]
+      parameters:
+        - {name: format, in: query, schema: {type: string, enum: [csv, xlsx], default: csv}}
+        - $ref: '#/components/parameters/SheetLocale'
+      responses:
+        '200':
+          description: The file. If the export fails after it has begun, the connection is aborted.
+          content:
+            text/csv: {schema: {type: string}}
+            application/vnd.openxmlformats-officedocument.spreadsheetml.sheet: {schema: {type: string, format: binary}}
+        default: {$ref: '#/components/responses/Refused'}
+
+  /v1/orders/{id}/ticket-states:
+    parameters: [{$ref: '#/components/parameters/OrderPath'}]
+    get:
+      operationId: getTicketStates
+      tags: [operation]
+      summary: See which tickets of an order are checked in or transferred, without their codes.
+      security: [{apiKey: [support]}]
+      responses:
+        '200':
+          description: One entry for each of the order's `lines`, in the same order. A line without a valid ticket has neither state.
+          content:
+            application/json:
+              schema:
+                type: object
+                additionalProperties: false
+                required: [lines]
+                properties:
+                  lines:
+                    type: array
+                    items:
+                      type: object
+                      additionalProperties: false
+                      required: [checked_in, transferred]
+                      properties:
+                        checked_in: {type: boolean}
+                        transferred: {type: boolean}
+        default: {$ref: '#/components/responses/Refused'}
+
   /v1/events/{ev}/guests:
     parameters: [{$ref: '#/components/parameters/EventPath'}]
     get:
@@ -1996,6 +2119,41 @@ paths:
                   person: {type: string}
                   roles: {type: array, description: Its roles and those that they include., items: {type: string}}
                   organiser: {type: string}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        default: {$ref: '#/components/responses/Refused'}
+
+  /v1/session:
+    post:
+      operationId: createSession
+      tags: [operation]
+      summary: Exchange an API key for a browser session.
+      description: |
+        Sets an HttpOnly, SameSite=Strict cookie and returns a token. A request with that cookie and `Authorization: Bearer <token>` has the rights of the
+        key; neither works alone. The session expires after 12 hours, and as soon as the key is revoked or expires. A key has at most 100 sessions: a
+        further one ends the oldest. A session cannot create another, and pages of other origins can neither create nor use one (403).
+      security: [{apiKey: []}]
+      responses:
+        '201':
+          description: The session.
+          content:
+            application/json:
+              schema:
+                type: object
+                additionalProperties: false
+                required: [token, expires_at]
+                properties:
+                  token: {type: string}
+                  expires_at: {type: string, format: date-time}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        default: {$ref: '#/components/responses/Refused'}
+    delete:
+      operationId: deleteSession
+      tags: [operation]
+      summary: End the request's browser session.
+      description: With an API key instead of a session, it has no effect.
+      security: [{apiKey: []}]
+      responses:
+        '204': {description: The session has ended on all nodes.}
         '401': {$ref: '#/components/responses/Unauthorized'}
         default: {$ref: '#/components/responses/Refused'}
 

@@ -12,6 +12,7 @@ import (
 	"ticketrush/stockd/internal/rest"
 	"ticketrush/stockd/internal/rest/admin"
 	"ticketrush/stockd/internal/rest/boxoffice"
+	"ticketrush/stockd/internal/rest/buyers"
 	"ticketrush/stockd/internal/rest/events"
 	"ticketrush/stockd/internal/rest/feed"
 	restfinance "ticketrush/stockd/internal/rest/finance"
@@ -28,6 +29,7 @@ type server struct {
 
 	admin     *admin.Server
 	boxoffice *boxoffice.Server
+	buyers    *buyers.Server
 	events    *events.Server
 	feed      *feed.Server
 	finance   *restfinance.Server
@@ -100,6 +102,7 @@ func (s *server) addResources(cfg Config) {
 	s.tickets = newTickets(s.Shared, cfg)
 	s.boxoffice = boxoffice.New(s.Shared, boxoffice.Config{Node: cfg.Node, Orders: cfg.Orders, Contacts: cfg.Contacts,
 		Placer: s.holds.Placer()})
+	s.buyers = buyers.New(s.Shared, cfg.Contacts)
 	s.feed = feed.New(s.Shared, cfg.Feed)
 	s.finance = restfinance.New(s.Shared, cfg.Finance)
 }

@@ -1,5 +1,6 @@
 // The organiser's page: the list of events, and the frame of one event with its tabs.
 import {get, may, allEvents} from './api.js';
+import {buyersTab} from './buyers.js';
 import {codesTab} from './codes.js';
 import {detailsTab} from './details.js';
 import {element, fill, div, badge, hint, link} from './dom.js';
@@ -17,6 +18,7 @@ import {queueTab, shareBar} from './share.js';
 const tabs = [
   ['Seats', seatsTab, 'organiser'], ['Details', detailsTab, 'organiser'], ['Prices', pricesTab, 'organiser'],
   ['Codes', codesTab, 'organiser'], ['Guests', guestsTab, 'support', 'gate'],
+  ['Buyers', buyersTab, 'support'],
   ['Reports', reportsTab, 'organiser', 'finance'], ['Journal', journalTab, 'organiser'],
   ['Queue', queueTab, 'organiser'],
 ].map(([title, open, ...roles]) => ({id: title.toLowerCase(), title, open, roles}));
