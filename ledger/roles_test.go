@@ -320,6 +320,8 @@ rooms                  RIU-     R---     R---     R---     R---
 sales                  RIu-     R---     R---     R---     R---
 sandbox_payments       ----     RIU-     R---     R---     R---
 sandbox_refunds        ----     RIU-     R---     R---     R---
+seller_logos           RI--     R---     R---     R---     R---
+sellers                RI--     R---     R---     R---     R---
 seat_movements         RI--     R---     R---     R---     R---
 seats                  RIu-     R---     R---     R---     R---
 sections               RI--     R---     R---     R---     R---

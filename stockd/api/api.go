@@ -18,6 +18,7 @@ import (
 	"ticketrush/stockd/api/shed"
 	"ticketrush/stockd/contact"
 	"ticketrush/stockd/internal/feed"
+	"ticketrush/stockd/internal/seller"
 	"ticketrush/stockd/mail"
 	"ticketrush/stockd/order"
 )
@@ -31,6 +32,8 @@ type Config struct {
 	Access AccessLedger
 	// Contacts stores the buyers' contact details.
 	Contacts *contact.Book
+	// Sellers stores the organisers' seller profiles. If it is nil, no event has a seller.
+	Sellers *seller.Store
 	// Tokens issues and verifies the bearer tokens of holds, orders and tickets.
 	Tokens *order.Tokens
 	// RoomKeys verifies passes. If it is nil, only API keys can create holds for events that have a room.

@@ -113,6 +113,7 @@ func newShared(cfg Config) *rest.Shared {
 		Access: cfg.Access, Tokens: cfg.Tokens, KeepAccess: cfg.KeepAccess, RoomKeys: cfg.RoomKeys,
 		Admits: cfg.Admits, Accounts: cfg.Accounts, Pseudonyms: cfg.Pseudonyms,
 		TrustedProxies: cfg.TrustedProxies, InternalKey: cfg.InternalKey, Log: cfg.Log, Now: cfg.Now,
+		Sellers: cfg.Sellers,
 	})
 }
 

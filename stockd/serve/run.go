@@ -18,6 +18,7 @@ import (
 	"ticketrush/stockd/api"
 	"ticketrush/stockd/api/conns"
 	"ticketrush/stockd/config"
+	"ticketrush/stockd/internal/seller"
 	"ticketrush/stockd/node"
 	"ticketrush/stockd/web/admin"
 )
@@ -54,6 +55,7 @@ func run(ctx context.Context, c config.Config, s config.Secrets, log *slog.Logge
 		Pages: orders.pages, ProviderTitles: c.Titles(), Admin: admin.Handler(), Finance: finance.New(n.Ledger()), Now: n.Now,
 		Accounts: s.Accounts, AccountRequired: c.AccountRequired, Pseudonyms: orders.limits,
 		Access:         n.Ledger(),
+		Sellers:        seller.NewStore(n.Ledger().Queries, n.Now),
 		Contacts:       orders.service.Contacts(),
 		RefundWindow:   orders.refundWindow,
 		KeepAccess:     time.Duration(c.KeepAccess),

@@ -12,6 +12,7 @@ import (
 
 	"ticketrush/pass"
 	"ticketrush/pass/account"
+	"ticketrush/stockd/internal/seller"
 	"ticketrush/stockd/order"
 )
 
@@ -25,7 +26,8 @@ type Config struct {
 	Orders   Orders
 	Checkout Checkout
 	OwnShop  OwnShop
-	Access   AccessLedger // optional
+	Access   AccessLedger  // optional
+	Sellers  *seller.Store // optional
 
 	Tokens     *order.Tokens
 	KeepAccess time.Duration
