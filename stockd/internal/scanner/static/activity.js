@@ -1,4 +1,4 @@
-// What the scanner shows beside the current verdict: recent scans, the number inside and conflicts. It survives a reload.
+// The recent scans, the number inside and the conflicts. They are saved, so that they survive a reload.
 import {load, save} from './saved.js';
 
 /** @import {Conflict, Scan} from './types.js' */

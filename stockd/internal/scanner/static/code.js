@@ -6,7 +6,8 @@ const bodyBytes = 62;
 const utf8 = (text) => new TextEncoder().encode(text);
 
 /** @param {string} text base64 or base64url */
-const decodeBase64 = (text) => Uint8Array.from(atob(text.replace(/-/g, '+').replace(/_/g, '/')), (c) => c.charCodeAt(0));
+const decodeBase64 = (text) =>
+  Uint8Array.from(atob(text.replace(/-/g, '+').replace(/_/g, '/')), (c) => c.charCodeAt(0));
 
 /** @param {Uint8Array} bytes */
 export const hex = (bytes) => Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0')).join('');
@@ -24,10 +25,11 @@ export const bareID = (id) => id.replace(/^[a-z]+_|-/g, '');
 export const isTicketCode = (text) => /^[\w-]{168}$/.test(text);
 
 /**
- * Reports whether text looks like the order number that is printed on a ticket.
+ * Returns text as the order number that is printed on a ticket, or "" if it is not one.
  * @param {string} text
  */
-export const isShortCode = (text) => /^[0-9a-f]{12}$/i.test(text.replace(/[\s-]/g, ''));
+export const parseShortCode = (text) =>
+  text.normalize('NFKC').toLowerCase().replace(/[\s#\p{Pd}]/gu, '').match(/^[0-9a-f]{12}$/)?.[0] ?? '';
 
 /**
  * Decodes a code without verifying it. It returns null if the text is not a ticket code.

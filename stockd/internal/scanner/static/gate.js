@@ -1,7 +1,7 @@
 // Decides scans. The server decides whenever it responds in time; otherwise the phone does, and uploads the scan later.
 import {Activity} from './activity.js';
 import {asRequestError, newID, now, request} from './api.js';
-import {bareID, isShortCode} from './code.js';
+import {bareID, parseShortCode} from './code.js';
 import {Journal} from './journal.js';
 import {currentState, isRecorded, judge} from './rules.js';
 import {TicketList, scopeOf} from './tickets.js';
@@ -108,13 +108,13 @@ export class Gate extends EventTarget {
    * @returns {Promise<{tickets: Match[], more?: boolean}>}
    */
   async lookUp(query) {
-    const context = isShortCode(query) && this.#context();
+    const wanted = parseShortCode(query);
+    const context = wanted && this.#context();
     if (!context) return request('POST', 'lookups', {body: {query}});
     const found = this.online && await request('POST', 'lookups', {body: {query}, timeoutMs: fallbackMs})
       .catch((error) => this.report(asRequestError(error)));
     if (found) return found;
-    const wanted = query.replace(/[\s-]/g, '').toLowerCase();
-    const rows = [...context.tickets.values()].filter((row) => row[1].replace(/-/g, '').toLowerCase() === wanted);
+    const rows = [...context.tickets.values()].filter((row) => row[1] === wanted);
     return {tickets: rows.map(([ticket, short, seat, label, type, voidReason]) => ({
       ticket, short, label, type: context.rules.types[type]?.name, void: voidReason,
       inside: currentState({seat, type}, context).inside,

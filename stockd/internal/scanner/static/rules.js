@@ -1,5 +1,5 @@
 // Offline verdicts. They follow the server's rules, applied to the phone's ticket list.
-import {bareID, hasHash, isShortCode, isSignedBy, openHolder, parseCode} from './code.js';
+import {bareID, hasHash, isSignedBy, openHolder, parseCode, parseShortCode} from './code.js';
 
 /** @import {Direction, Input, Rules, SeatState, TicketRow, TicketType, Verdict} from './types.js' */
 
@@ -32,15 +32,14 @@ const ticketOf = ([ticket, , seat, label, type, voidReason, , sealed]) =>
  */
 async function identify(text, {rules, tickets}) {
   const code = parseCode(text);
-  if (!code) return isShortCode(text) ? 'short-code' : 'unreadable';
+  if (!code) return parseShortCode(text) ? 'short-code' : 'unreadable';
   const row = tickets.get(code.ticket);
   if (row && await hasHash(text, row[6])) {
     return {...ticketOf(row), named: code.named, holder: row[7] && await openHolder(text, row[7])};
   }
   if (await isSignedBy(text, rules.keys)) {
     if (code.event !== bareID(rules.event)) return 'wrong-event';
-    if (!row) return code; // issued since the last sync
-    return row[5] ? ticketOf(row) : 'unlisted';
+    return row ? {...ticketOf(row), named: code.named} : code; // without a row, it was issued since the last sync
   }
   const otherEvent = code.event !== bareID(rules.event) && await isSignedBy(text, rules.withdrawn_keys ?? []);
   return otherEvent ? 'wrong-event' : 'forged';
@@ -80,8 +79,9 @@ export function currentState(ticket, {rules, seatState, rehearsal, now}) {
  */
 function decide(ticket, direction, context) {
   const state = currentState(ticket, context);
+  if (direction === 'out' && state.inside) return {result: 'ok'}; // also if the ticket was voided after its entry
   if (ticket.voidReason) return {result: 'revoked', reason: ticket.voidReason};
-  if (direction === 'out') return {result: state.inside ? 'ok' : 'not-inside'};
+  if (direction === 'out') return {result: 'not-inside'};
   const type = context.rules.types[ticket.type];
   if (!type) return {result: 'unlisted'};
   const untimely = !context.rehearsal && checkTime(type, context.now);
@@ -102,7 +102,8 @@ export async function judge(input, direction, context) {
   const found = 'code' in input ? await identify(input.code, context) : row ? ticketOf(row) : 'unlisted';
   if (typeof found === 'string') return {result: found};
   const {ticket, seat, label, holder} = found;
-  return {ticket, seat, label, holder, type: context.rules.types[found.type]?.name, ...decide(found, direction, context)};
+  const type = context.rules.types[found.type]?.name;
+  return {ticket, seat, label, holder, type, ...decide(found, direction, context)};
 }
 
 /**

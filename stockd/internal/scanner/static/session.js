@@ -16,7 +16,7 @@ export async function forgetSession() {
 }
 
 /**
- * Returns the session of the link in the address, or else that of the cookie. It throws a RequestError if there is none.
+ * Returns the session of the link in the address, or else the cookie's. Without one, it throws a RequestError.
  * @returns {Promise<Session>}
  */
 export async function openSession() {

@@ -52,7 +52,8 @@ export class Sync {
     /** @type {{inside: number, conflicts: Conflict[]}} */
     const status = await request('GET', 'status');
     if (!gate.journal.unsynced.length) gate.activity.setCount(status.inside);
-    gate.activity.addConflicts(status.conflicts.filter((c) => [c.scan.gate, c.previous?.gate].includes(gate.session.gate)));
+    gate.activity.addConflicts(status.conflicts
+      .filter((c) => [c.scan.gate, c.previous?.gate].includes(gate.session.gate)));
     gate.report(null);
     for (let current = false; !current && !gate.ended;) {
       const confirmed = gate.journal.synced;

@@ -92,8 +92,9 @@ export class TicketList {
    */
   async #store(pages) {
     const replace = !this.stored || pages[0].reset || this.#storedPages + pages.length > maxStoredPages;
-    const records = !replace ? pages
-      : [{next: this.#cursor, rules: this.rules, tickets: [...this.tickets.values()], seats: [...this.#seats.values()]}];
+    const records = !replace ? pages : [{
+      next: this.#cursor, rules: this.rules, tickets: [...this.tickets.values()], seats: [...this.#seats.values()],
+    }];
     this.#storedPages = records.length + (replace ? 0 : this.#storedPages);
     this.stored = await transact('pages', (store) => {
       if (replace) store.clear();
