@@ -52,7 +52,7 @@ func TestOrganiserWorkflow(t *testing.T) {
 	ben.expectText("#sign-error", "revoked") // on the next map refresh, at the other node
 	ben.expectTexts("#board *")
 
-	for role, tab := range map[string]string{"gate": "Guests", "support": "Guests", "finance": "Reports"} {
+	for role, tab := range map[string]string{"gate": "Guests,Door", "support": "Guests", "finance": "Reports"} {
 		ben.fill("API key", createKey(t, demo, role))
 		ben.press("Sign in", "Events", "Summer concert <live>")
 		ben.expectTexts(".tabs a", tab)
