@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"ticketrush/stockd/internal/rest"
+	"ticketrush/stockd/internal/scanner"
 )
 
 // route is one operation of the OpenAPI document.
@@ -168,6 +169,8 @@ func (s *server) handler() http.Handler {
 	for path, page := range s.Pages {
 		s.mux.Handle(path, withDetachedContext(page))
 	}
+	s.mux.Handle(scanner.PagePattern, scanner.Page())
+	s.mux.Handle(scanner.WorkerPattern, scanner.Worker())
 	if s.Admin != nil {
 		s.mux.Handle("/admin", s.Admin)
 		s.mux.Handle("/admin/", s.Admin)

@@ -4,6 +4,7 @@ import {buyersTab} from './buyers.js';
 import {codesTab} from './codes.js';
 import {detailsTab} from './details.js';
 import {element, fill, div, badge, hint, link} from './dom.js';
+import {doorTab} from './door.js';
 import {field} from './form.js';
 import {count, cost, money, when, zoneOf} from './format.js';
 import {guestsTab} from './guests.js';
@@ -18,7 +19,11 @@ import {queueTab, shareBar} from './share.js';
 const tabs = [
   ['Seats', seatsTab, 'organiser'], ['Details', detailsTab, 'organiser'], ['Prices', pricesTab, 'organiser'],
   ['Codes', codesTab, 'organiser'], ['Guests', guestsTab, 'support', 'gate'],
+<<<<<<< HEAD
   ['Buyers', buyersTab, 'support'],
+=======
+  ['Door', doorTab, 'organiser', 'gate'],
+>>>>>>> 16808f2e (UNCOMMITTED)
   ['Reports', reportsTab, 'organiser', 'finance'], ['Journal', journalTab, 'organiser'],
   ['Queue', queueTab, 'organiser'],
 ].map(([title, open, ...roles]) => ({id: title.toLowerCase(), title, open, roles}));
