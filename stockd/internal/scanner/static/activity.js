@@ -5,8 +5,8 @@ import {load, save} from './saved.js';
 
 const maxRecent = 30;
 const maxConflicts = 200;
-/** The server caches its count for up to two seconds. */
-const statusAgeMs = 2500;
+/** The server caches its count for up to five seconds. */
+const statusAgeMs = 5500;
 /** How long a busy gate relies on its own count. */
 const maxOwnCountMs = 10_000;
 
