@@ -19,11 +19,8 @@ import {queueTab, shareBar} from './share.js';
 const tabs = [
   ['Seats', seatsTab, 'organiser'], ['Details', detailsTab, 'organiser'], ['Prices', pricesTab, 'organiser'],
   ['Codes', codesTab, 'organiser'], ['Guests', guestsTab, 'support', 'gate'],
-<<<<<<< HEAD
   ['Buyers', buyersTab, 'support'],
-=======
   ['Door', doorTab, 'organiser', 'gate'],
->>>>>>> 16808f2e (UNCOMMITTED)
   ['Reports', reportsTab, 'organiser', 'finance'], ['Journal', journalTab, 'organiser'],
   ['Queue', queueTab, 'organiser'],
 ].map(([title, open, ...roles]) => ({id: title.toLowerCase(), title, open, roles}));
