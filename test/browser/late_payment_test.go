@@ -79,7 +79,7 @@ func testAcceptOtherSeats(t *testing.T, demo demoInfo, chromium context.Context,
 		other.expectText("#heading", "Time ran out")
 	}, had...)
 	ada.expectText("#heading", "Your seats are gone. Take these instead?")
-	ada.expectText("#lead", "at the price you paid, until ")
+	ada.expectText("#lead", "at the price you paid. If you don’t answer in time")
 	ada.expectText("table.offer tbody tr:first-child td:first-child", "Row 4, seat 3")
 	if n := eval[int](ada, `document.querySelectorAll('table.offer td:last-child .place').length`); n != len(had) {
 		t.Errorf("%d seats are offered for %d", n, len(had))
