@@ -47,6 +47,8 @@ var apiProblemMeanings = map[string]string{
 	"malformed":              "The body, a parameter or a header cannot be parsed.",
 	"key-missing":            "The `Idempotency-Key` header is missing or invalid.",
 	"unauthorized":           "The API key is missing, unknown, expired or revoked, or a webhook's signature is invalid.",
+	"door-link-invalid":      "The door link is missing, unknown, revoked or expired. `reason` has the cause.",
+	"door-mismatch":          "The scans were made for another event, or only one side is a rehearsal.",
 	"account-token":          "The account token is required but missing, or it is invalid. `reason` has the cause.",
 	"admission-required":     "The request has no valid pass for the event's room. `join` has the queue's URL.",
 	"code-refused":           "The sale code is missing or not valid for this request. `reason` has the cause.",

@@ -1,4 +1,4 @@
--- Tickets, check-ins and invoices.
+-- Tickets and invoices.
 
 -- name: TicketGet :one
 SELECT t.id, t.order_id, t.event, t.seat, t.type, t.code, t.issued_at, t.voided_at,
@@ -104,38 +104,8 @@ SELECT id, voided_at::timestamptz AS voided_at, void_reason::text AS reason FROM
      AND (voided_at, id) > (sqlc.arg(after)::timestamptz, sqlc.arg(after_id)::uuid)
  ORDER BY voided_at, id LIMIT sqlc.arg(count);
 
--- Locks tickets in ID order, which serializes concurrent scans.
--- name: CheckinLock :many
-SELECT t.id, t.seat, coalesce(t.void_reason, '')::text AS void_reason FROM ledger.tickets t
-    WHERE t.id = ANY (sqlc.arg(tickets)::uuid[]) AND t.event = sqlc.arg(event)
- ORDER BY t.id FOR NO KEY UPDATE;
-
--- Returns the scans of all current and former tickets for the seats. Each half of the union uses its own partial index.
--- name: CheckinsOfSeats :many
-SELECT w.seat::bigint AS seat, c.ticket, c.gate, c.at, c.offline, c.again, c.request
-  FROM unnest(sqlc.arg(seats)::bigint[]) AS w(seat),
-       LATERAL (SELECT x.id FROM ledger.tickets x
-                 WHERE x.event = sqlc.arg(event) AND x.seat = w.seat AND x.voided_at IS NULL
-                UNION ALL
-                SELECT x.id FROM ledger.tickets x
-                 WHERE x.event = sqlc.arg(event) AND x.seat = w.seat AND x.voided_at IS NOT NULL) t,
-       LATERAL (SELECT y.ticket, y.gate, y.at, y.offline, y.again, y.request FROM ledger.checkins y
-                 WHERE y.ticket = t.id OFFSET 0) c
- ORDER BY c.at, c.gate;
-
--- name: TicketsWithoutCheckin :many
-SELECT w.id::uuid FROM unnest(sqlc.arg(tickets)::uuid[]) AS w(id)
- WHERE NOT EXISTS (SELECT 1 FROM ledger.checkins c WHERE c.ticket = w.id OFFSET 0);
-
 -- name: PostgresStartTime :one
 SELECT pg_postmaster_start_time()::timestamptz;
-
--- name: CheckinInsert :exec
-INSERT INTO ledger.checkins(ticket, gate, at, offline, again, api_key, request)
-SELECT s.ticket, s.gate, s.at, sqlc.arg(offline), s.again, sqlc.arg(api_key), sqlc.narg(request)
-  FROM (SELECT unnest(sqlc.arg(tickets)::uuid[]) AS ticket, unnest(sqlc.arg(gates)::text[]) AS gate,
-      unnest(sqlc.arg(ats)::timestamptz[]) AS at, unnest(sqlc.arg(doubles)::boolean[]) AS again) s
-    ON CONFLICT (ticket, gate, at) DO NOTHING;
 
 -- Creates the missing invoice and credit notes of an order, and returns how many. Their numbers are assigned in the
 -- same transaction.

@@ -1,11 +1,17 @@
 -- Check-ins. Nodes of earlier versions do not know an outcome for a checked-in seat, so functions report it with an
--- existing one, and the caller reads the cause afterwards. Check-ins are append-only, so that read is reliable.
+-- existing one, and the caller reads the cause afterwards. Only an undo in between can make that read miss it.
 
--- Reports whether any ticket that an order has or had for a seat was scanned.
+-- Reports whether any ticket that an order has or had for a seat was scanned for an entry that was not undone. A scan
+-- that was rejected as a repeat counts while any entry of the seat does, because staff may have admitted its holder.
 CREATE OR REPLACE FUNCTION ledger.checked_in(p_order uuid, p_seat bigint) RETURNS boolean LANGUAGE plpgsql STABLE AS $$
 BEGIN
-    RETURN EXISTS (SELECT 1 FROM (SELECT x.id, x.seat FROM ledger.tickets x WHERE x.order_id = p_order OFFSET 0) t
-        WHERE t.seat = p_seat AND EXISTS (SELECT 1 FROM ledger.checkins c WHERE c.ticket = t.id OFFSET 0));
+    RETURN EXISTS (SELECT 1
+        FROM (SELECT x.id, x.event, x.seat FROM ledger.tickets x WHERE x.order_id = p_order OFFSET 0) t,
+             LATERAL (SELECT x.again AND NOT x.offline AS rejected FROM ledger.checkins x
+                 WHERE x.ticket = t.id OFFSET 0) c,
+             LATERAL (SELECT 1 FROM ledger.v_door_scans x WHERE x.event = t.event AND NOT x.rehearsal
+                 AND x.seat = t.seat AND NOT x.exit AND (x.ticket = t.id OR c.rejected) LIMIT 1) s
+        WHERE t.seat = p_seat);
 END $$;
 
 -- Locks all tickets of an order in the same sequence as a check-in. That includes void tickets, whose scans a gate may
@@ -14,3 +20,13 @@ CREATE OR REPLACE FUNCTION ledger.checkins_lock(p_order uuid) RETURNS void LANGU
 BEGIN
     PERFORM 1 FROM ledger.tickets t WHERE t.order_id = p_order ORDER BY t.id FOR NO KEY UPDATE;
 END $$;
+
+-- Puts a ticket into the change feed of scanners again.
+CREATE OR REPLACE FUNCTION ledger.ticket_changed() RETURNS trigger LANGUAGE plpgsql AS $$
+BEGIN
+    NEW.xact := pg_current_xact_id()::text::bigint;
+    RETURN NEW;
+END $$;
+
+CREATE OR REPLACE TRIGGER changed BEFORE UPDATE OF voided_at, code, order_id ON ledger.tickets FOR EACH ROW
+    EXECUTE FUNCTION ledger.ticket_changed();

@@ -32,7 +32,7 @@ BEGIN
                    h.name AS holder, encode(h.document, 'base64') AS document, encode(h.salt, 'base64') AS salt,
                    f.id AS offer, f.expires_at AS "OfferEnds", encode(f.code_hash, 'base64') AS "OfferHash",
                    bool_or(EXISTS (SELECT 1 FROM ledger.checkins c WHERE c.ticket = t.id OFFSET 0))
-                       OVER (PARTITION BY t.seat) AS "CheckedIn"
+                       OVER (PARTITION BY t.seat) AND ledger.checked_in(p_order, t.seat) AS "CheckedIn"
               FROM ledger.tickets t
               LEFT JOIN LATERAL (SELECT x.* FROM ledger.ticket_holders x WHERE x.ticket = t.id OFFSET 0) h ON true
               LEFT JOIN LATERAL (SELECT x.* FROM ledger.ticket_offers x

@@ -22,6 +22,7 @@ type policy struct {
 	read      bool // counts against the read rate limit
 	streaming bool // has no overall deadline, only the timeout per write
 	dryRun    bool // the handler supports dry_run
+	buffered  bool // the body is read before the request takes a slot, as in the classes Hold and Buy
 	awaits    bool // reads an order whose tickets may be about to be issued, and supports long polls
 	follows   bool // supports long polls, and reads no order
 }
@@ -47,7 +48,7 @@ func (s *server) admitAndServe(rt route, w *recorder, r *http.Request) error {
 	if err := rt.checkDryRun(r); err != nil {
 		return err
 	}
-	if rt.class == shed.Hold || rt.class == shed.Buy {
+	if rt.class == shed.Hold || rt.class == shed.Buy || rt.buffered {
 		if err := s.BufferBody(w, r); err != nil {
 			return err
 		}

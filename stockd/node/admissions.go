@@ -11,7 +11,7 @@ import (
 )
 
 const (
-	admissionsPath = "/internal/v1/admissions"
+	admissionsPath = "/internal/v1/scans"
 	// admissionsTimeout limits how long an unresponsive peer can delay a check-in.
 	admissionsTimeout = 500 * time.Millisecond
 )
@@ -21,18 +21,18 @@ const (
 func (n *Node) Admissions() *admission.Memory { return &n.admissions }
 
 // shareAdmissions replicates ticket check-ins to all other cluster nodes in parallel. It returns the responses that
-// arrive before the timeout, which report conflicting check-ins.
-func (n *Node) shareAdmissions(ctx context.Context, entries []admission.Entry) [][]admission.Entry {
+// arrive before the timeout, which list the other scans of the same seats.
+func (n *Node) shareAdmissions(ctx context.Context, scans []admission.Scan) [][]admission.Scan {
 	ctx = context.WithoutCancel(ctx) // a cancelled request must not look like one without conflicts
 	members := n.gossip.Members()
-	results := make([][]admission.Entry, len(members))
+	results := make([][]admission.Scan, len(members))
 	var requests sync.WaitGroup
 	for i, m := range members {
 		if m.ID == n.self.ID {
 			continue
 		}
 		requests.Go(func() {
-			err := n.peers.post(ctx, m.Node, admissionsPath, entries, &results[i], admissionsTimeout)
+			err := n.peers.post(ctx, m.Node, admissionsPath, scans, &results[i], admissionsTimeout)
 			if err != nil && !errors.Is(err, errPeerNotFound) {
 				n.log.Debug("check-ins could not be shared", "to", m.ID, "error", err)
 			}
@@ -43,8 +43,8 @@ func (n *Node) shareAdmissions(ctx context.Context, entries []admission.Entry) [
 }
 
 func (n *Node) serveAdmissions(w http.ResponseWriter, r *http.Request) {
-	var entries []admission.Entry
-	if readJSON(w, r, &entries) {
-		writeJSON(w, n.admissions.Add(entries))
+	var scans []admission.Scan
+	if readJSON(w, r, &scans) {
+		writeJSON(w, n.admissions.Add(scans))
 	}
 }

@@ -40,55 +40,28 @@ func (s *Service) LastLoss(ctx context.Context) (time.Time, error) {
 	return time.UnixMicro(identity.Generation), err
 }
 
+// Door returns the store of entries and exits that CheckIn and CheckInLate use.
+func (s *Service) Door() *admission.Door { return s.ledger.Door(s.config.Admissions) }
+
+func (s *Service) checkins(event stock.EventID) ledger.Checkins {
+	return ledger.Checkins{Door: s.Door(), Scope: admission.Scope{Event: event, Validity: s.config.Validity(event)}}
+}
+
 // CheckIn records an online ticket scan. If one seat is scanned several times concurrently, exactly one scan is
-// reported as the first. If the scans reach different Postgres primaries, at most one is. A repeated request gets the
-// same verdict.
+// reported as the first. If the scans reach different Postgres primaries, at most one is. A repeated request is not a
+// second entry.
 func (s *Service) CheckIn(ctx context.Context, event stock.EventID, ticket uuid.UUID, gate string, apiKey,
 	request uuid.UUID) (ledger.CheckinVerdict, error) {
-	remembered := s.config.Admissions.Find(ticket)
-	if _, err := s.restoreAdmissions(ctx, remembered); err != nil {
-		return ledger.CheckinVerdict{}, err
-	}
-	scan := ledger.Scan{Ticket: ticket, Gate: gate, At: s.config.Now()}
-	v, err := s.ledger.CheckIn(ctx, event, scan, apiKey, request)
-	if err != nil || !v.Known || v.VoidReason != "" {
-		return v, err
-	}
-	entry := newAdmission(event, v.Seat, scan, apiKey, request)
-	if v.Again {
-		// A restored check-in has no request ID, so the ledger cannot recognize its retry.
-		if len(remembered) == 0 || !remembered[0].SameScan(&entry) || !remembered[0].At.Equal(v.First.At) {
-			return v, nil
-		}
-		v.Again, v.First = false, ledger.Scan{}
-	}
-	// The ledger may have lost an earlier check-in of the seat, possibly together with its ticket.
-	if first := s.config.Admissions.Admit(ctx, []admission.Entry{entry})[0]; !first.SameScan(&entry) {
-		v.Again, v.First = true, scanOf(first)
-		_, err = s.ledger.CheckInLate(ctx, event, []ledger.Scan{v.First}, first.APIKey)
-	}
-	return v, err
+	return s.checkins(event).CheckIn(ctx, ledger.Scan{Ticket: ticket, Gate: gate, At: s.config.Now()}, apiKey, request)
 }
 
 // CheckInLate stores scans that gates made offline, or that staff entered from a guest list.
 func (s *Service) CheckInLate(ctx context.Context, event stock.EventID, scans []ledger.Scan,
 	apiKey uuid.UUID) ([]ledger.CheckinVerdict, error) {
-	verdicts, err := s.ledger.CheckInLate(ctx, event, scans, apiKey)
-	if err != nil {
-		return nil, err
-	}
-	var entries []admission.Entry
-	var admitted []*ledger.CheckinVerdict
-	for i, v := range verdicts {
-		if v.Known && !v.Again {
-			entries = append(entries, newAdmission(event, v.Seat, scans[i], apiKey, uuid.Nil))
-			admitted = append(admitted, &verdicts[i])
-		}
-	}
-	for i, first := range s.config.Admissions.Admit(ctx, entries) {
-		if first.At.Before(entries[i].At) {
-			admitted[i].Again, admitted[i].First = true, scanOf(first)
-		}
-	}
-	return verdicts, nil
+	return s.checkins(event).CheckInLate(ctx, scans, apiKey)
+}
+
+// admissionsWorker returns the periodic job that restores the scans which the ledger has lost.
+func (s *Service) admissionsWorker() func(context.Context) error {
+	return s.Door().Worker(s.config.Now, callTimeout)
 }

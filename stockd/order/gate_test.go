@@ -26,6 +26,12 @@ func (w *world) checkIn(s *order.Service, ticket uuid.UUID, gate string) ledger.
 	return v
 }
 
+const loseScans = "DELETE FROM ledger.checkins; DELETE FROM ledger.door_scans; DELETE FROM ledger.door_undos; "
+
+// previousCheckin stores a scan as nodes of the previous release do.
+const previousCheckin = `INSERT INTO ledger.checkins(ticket, gate, at, offline, again, api_key)
+	VALUES ($1, 'north', $2, $3, $4, gen_random_uuid())`
+
 // tamper runs statements with the ledger's triggers and foreign keys switched off.
 func (w *world) tamper(statements string) {
 	w.t.Helper()
@@ -97,7 +103,7 @@ func TestNodeRestoresLostCheckIns(t *testing.T) {
 	work()
 
 	// The ledger loses all check-ins, and the last ticket too.
-	w.tamper("DELETE FROM ledger.checkins; CREATE TABLE lost AS SELECT * FROM ledger.tickets WHERE id = '" +
+	w.tamper(loseScans + "CREATE TABLE lost AS SELECT * FROM ledger.tickets WHERE id = '" +
 		tickets[2].ID.String() + "'; DELETE FROM ledger.tickets WHERE id IN (SELECT id FROM lost)")
 	wantRepeat := func(when string, s *order.Service, ticket uuid.UUID) {
 		t.Helper()
@@ -132,7 +138,7 @@ func TestSeatStaysAdmittedWhenItsTicketIsLost(t *testing.T) {
 		t.Fatal(err)
 	}
 	w.checkIn(w.service, renamed.ID, "north")
-	w.tamper("DELETE FROM ledger.checkins; DELETE FROM ledger.tickets WHERE voided_at IS NULL; " +
+	w.tamper(loseScans + "DELETE FROM ledger.tickets WHERE voided_at IS NULL; " +
 		"UPDATE ledger.tickets SET voided_at = NULL, void_reason = DEFAULT")
 	if v := w.checkIn(w.service, tickets[0].ID, "south"); !v.Again || v.First.Ticket != renamed.ID {
 		t.Errorf("the earlier ticket of a seat that has entered: %+v", v)
@@ -146,10 +152,10 @@ func TestLostCheckInIsAmberAtAnotherNode(t *testing.T) {
 	for _, ticket := range tickets {
 		w.checkIn(w.service, ticket.ID, "north")
 	}
-	w.tamper("DELETE FROM ledger.checkins")
+	w.tamper(loseScans)
 	newNode := w.newServiceWith(func(c *order.Config) {
-		c.Admissions = &admission.Memory{Share: func(_ context.Context, entries []admission.Entry) [][]admission.Entry {
-			return [][]admission.Entry{w.service.Admissions().Add(entries)}
+		c.Admissions = &admission.Memory{Share: func(_ context.Context, entries []admission.Scan) [][]admission.Scan {
+			return [][]admission.Scan{w.service.Admissions().Add(entries)}
 		}}
 	})
 	if v := w.checkIn(newNode, tickets[0].ID, "south"); !v.Again || v.First.Gate != "north" {
@@ -176,7 +182,7 @@ func TestRetryOfLostCheckInStaysGreen(t *testing.T) {
 			t.Fatalf("attempt %d: %+v, %v", attempt, v, err)
 		}
 		if attempt == 0 {
-			w.tamper("DELETE FROM ledger.checkins")
+			w.tamper(loseScans)
 		}
 	}
 	if v := w.checkIn(w.service, tickets[0].ID, "north"); !v.Again {
@@ -229,7 +235,7 @@ func TestChangesWaitForConcurrentCheckIn(t *testing.T) {
 		}
 		defer tx.Rollback()
 		scanned := []uuid.UUID{tickets[0].ID}
-		if _, err := db.New(tx).CheckinLock(ctx, scanned, w.event.Number); err != nil {
+		if _, err := db.New(tx).CheckinLock(ctx, scanned, int32(w.event.Number)); err != nil {
 			t.Fatal(err)
 		}
 		done := make(chan error, 1)
@@ -252,8 +258,7 @@ func TestChangesWaitForConcurrentCheckIn(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		err = db.New(tx).CheckinInsert(ctx, db.CheckinInsertParams{Offline: true, Tickets: scanned,
-			Gates: []string{"north"}, Ats: []time.Time{w.now()}, Doubles: []bool{false}})
+		_, err = tx.ExecContext(ctx, previousCheckin, tickets[0].ID, w.now(), true, false)
 		if err := errors.Join(err, tx.Commit()); err != nil {
 			t.Fatal(err)
 		}

@@ -75,6 +75,8 @@ type Config struct {
 	// Admissions is the in-memory record of check-ins that the nodes replicate to each other. By default it is local to
 	// this node.
 	Admissions *admission.Memory
+	// Validity returns the days of an event's ticket types. By default no type is limited to days.
+	Validity func(stock.EventID) admission.Validity
 }
 
 func (c *Config) setDefaults() error {
@@ -110,6 +112,9 @@ func (c *Config) setDefaults() error {
 	}
 	if c.Admissions == nil {
 		c.Admissions = &admission.Memory{}
+	}
+	if c.Validity == nil {
+		c.Validity = func(stock.EventID) admission.Validity { return admission.Validity{} }
 	}
 	c.Keep = retentionWithDefaults(c.Keep)
 	if c.Every <= 0 {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/google/uuid"
 
+	"ticketrush/internal/admission"
 	"ticketrush/ledger"
 	"ticketrush/ledger/db"
 	"ticketrush/stockd/order/steps"
@@ -73,10 +74,7 @@ type externalStore interface {
 
 // ticketStore issues, changes and checks in tickets.
 type ticketStore interface {
-	CheckIn(ctx context.Context, event stock.EventID, s ledger.Scan, apiKey,
-		request uuid.UUID) (v ledger.CheckinVerdict, err error)
-	CheckInLate(ctx context.Context, event stock.EventID, scans []ledger.Scan,
-		apiKey uuid.UUID) ([]ledger.CheckinVerdict, error)
+	Door(memory *admission.Memory) *admission.Door
 	EventForTickets(ctx context.Context, id stock.EventID) (db.EventForTicketsRow, error)
 	Issue(ctx context.Context, orders []ledger.NewIssue, now time.Time) ([]int32, error)
 	TicketAccept(ctx context.Context, arg ledger.TicketAccept) (int32, error)
@@ -95,7 +93,6 @@ type ticketStore interface {
 	TicketsOfOrder(ctx context.Context, order uuid.UUID) ([]ledger.Ticket, error)
 	TicketsRevoked(ctx context.Context, event stock.EventID, after time.Time, afterID uuid.UUID,
 		count int32) ([]ledger.RevokedTicket, error)
-	TicketsWithoutCheckin(ctx context.Context, tickets []uuid.UUID) ([]uuid.UUID, error)
 }
 
 // outboxStore leases outbox jobs and records their outcomes.
@@ -117,7 +114,6 @@ type recoveryStore interface {
 	IdentityGet(ctx context.Context) (db.IdentityGetRow, error)
 	OrphanNeedsCheck(ctx context.Context, provider string, ref string) (bool, error)
 	PaymentMayBeLost(ctx context.Context, provider string, ref string) (bool, error)
-	PostgresStartTime(ctx context.Context) (time.Time, error)
 	SaleAwaitsAdoption(ctx context.Context, orderID uuid.UUID, seats []int64, event uuid.UUID) (bool, error)
 }
 

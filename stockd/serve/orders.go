@@ -10,10 +10,13 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"ticketrush/internal/admission"
 	"ticketrush/stockd/config"
+	"ticketrush/stockd/internal/rest"
 	"ticketrush/stockd/node"
 	"ticketrush/stockd/order"
 	"ticketrush/stockd/payment"
+	"ticketrush/stockd/stock"
 )
 
 // orders bundles the order service with the related values that the API needs.
@@ -53,7 +56,17 @@ func newOrders(ctx context.Context, c config.Config, s config.Secrets, log *slog
 	o.service, err = order.New(order.Config{
 		TicketKeys: good, WithdrawnKeys: withdrawn, Pseudonyms: buyers[0], OtherPseudonyms: buyers[1:],
 		PayFor: c.PayFor(), Mine: n.Local, Now: n.Now, Keep: c.Retention(), InvoiceEvery: time.Duration(c.InvoiceEvery),
-		Admissions: n.Admissions(), External: c.ExternalProviders,
+		Admissions: n.Admissions(), Validity: validityOf(n), External: c.ExternalProviders,
 	}, n.Ledger(), n, s.Providers, log, registry)
 	return o, err
+}
+
+// validityOf returns a function that looks up the validity of an event's tickets in the node's catalog.
+func validityOf(n *node.Node) func(stock.EventID) admission.Validity {
+	return func(id stock.EventID) admission.Validity {
+		if e, ok := n.Catalog().ByNumber(id); ok {
+			return (*rest.Event)(e).Validity()
+		}
+		return admission.Validity{}
+	}
 }

@@ -14,6 +14,7 @@ import (
 
 	"ticketrush/internal/jsonscan"
 	"ticketrush/stockd/order"
+	"ticketrush/stockd/stock"
 	"ticketrush/stockd/textfile"
 )
 
@@ -43,6 +44,10 @@ type Bundle struct {
 	Names string `json:"names"`
 	// Types lists the ticket type names, indexed by the type number in a code.
 	Types []string `json:"types"`
+	// Days maps each ticket type that is limited to some days to the periods in which it is valid.
+	Days map[string][]Day `json:"days,omitempty"`
+	// LastScans holds the latest scan of each seat that the ledger knew at AsOf.
+	LastScans map[stock.SeatID]LastScan `json:"last_scans,omitempty"`
 	// Keys holds the public keys by number. Key 1 is the current signing key; the others verify older tickets.
 	Keys map[string][]byte `json:"keys"`
 	// Withdrawn lists the public keys whose private keys have leaked. If there are any, the Codes field holds the CodeHash

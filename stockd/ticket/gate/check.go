@@ -11,19 +11,22 @@ import (
 
 	"github.com/google/uuid"
 
+	"ticketrush/internal/admission"
 	"ticketrush/stockd/order"
 )
 
 // Result is the outcome of a scan.
 type Result string
 
-// Scan results, each shown as a traffic-light colour. [OK] is green. [Again], [Unlisted] and [Clock] are amber, which
-// leaves the decision to the door staff. All others are red.
+// Scan results, each shown as a traffic-light colour. [OK] is green. [Again], [Unlisted], [Clock], [ShortCode] and
+// [NotInside] are amber, which leaves the decision to the door staff. All others are red.
 const (
 	OK         Result = "ok"
 	Again      Result = "again"       // the ticket, or another one for its seat, was already scanned
 	Unlisted   Result = "unlisted"    // missing from the bundle's list of valid tickets
 	Clock      Result = "clock"       // the device's clock is wrong
+	ShortCode  Result = "short-code"  // the order number that is printed on a ticket, instead of its code
+	NotInside  Result = "not-inside"  // an exit without an entry; only online
 	Unreadable Result = "unreadable"  // not a ticket code, or a truncated one
 	Forged     Result = "forged"      // the signature is invalid
 	UnknownKey Result = "unknown-key" // the bundle's keys are unusable
@@ -31,7 +34,8 @@ const (
 	Revoked    Result = "revoked"
 	Early      Result = "early"
 	Late       Result = "late"
-	NoName     Result = "no-name" // the event requires names and the ticket has none
+	WrongDay   Result = "wrong-day" // the ticket is for other days of the event
+	NoName     Result = "no-name"   // the event requires names and the ticket has none
 )
 
 // Colour returns "green", "amber" or "red".
@@ -39,7 +43,7 @@ func (r Result) Colour() string {
 	switch r {
 	case OK:
 		return "green"
-	case Again, Unlisted, Clock:
+	case Again, Unlisted, Clock, ShortCode, NotInside:
 		return "amber"
 	default:
 		return "red"
@@ -79,7 +83,10 @@ func (b *Bundle) validate(text string, now time.Time, rehearse bool) (v Verdict,
 		return newVerdict(UnknownKey, "This gate's keys cannot be used. Fetch the bundle again."), code
 	}
 	code, err = keys.Parse(text)
-	switch {
+	switch _, short := ParseShortCode(text); {
+	case short:
+		v = newVerdict(ShortCode, "This is an order number, which this gate cannot check. Scan the square code, or look "+
+			"the number up with a door link or at the box office.")
 	case errors.Is(err, order.ErrTicketSignature):
 		v = newVerdict(Forged, "The signature is wrong: it is not a ticket of this system, or its code was changed.")
 	case err != nil:
@@ -108,6 +115,7 @@ func (b *Bundle) validateSigned(text string, code order.TicketCode, now time.Tim
 	reason, revoked := b.Revoked[code.Ticket]
 	sealed, named := b.Holders[code.Ticket]
 	missing := b.Tickets != nil && !b.hasTicket(code.Ticket)
+	timing, day := b.validity().Check(code.Type, now)
 	var err error
 	if named {
 		v.Holder, err = decryptHolder(text, sealed, code.Holder)
@@ -129,6 +137,9 @@ func (b *Bundle) validateSigned(text string, code order.TicketCode, now time.Tim
 		return finish(Late,
 			fmt.Sprintf("Was valid until %s. If the event is on, fetch the bundle again, or set this device's "+
 				"clock.", b.formatTime(b.ValidUntil)))
+	case !rehearse && timing == admission.WrongDay:
+		return finish(WrongDay, fmt.Sprintf("Not valid now, but from %s to %s.", b.formatTime(day.From),
+			b.formatTime(day.Until)))
 	case named && err != nil:
 		return finish(NoName, "The name in the bundle does not match the ticket. Fetch the bundle again.")
 	case b.Names == "required" && code.Holder == [8]byte{}:
@@ -225,8 +236,8 @@ func (c *Checker) Check(text string, now time.Time) (Verdict, error) {
 	if err := c.log.addSeat(v.Ticket, seatKey{code.Event, code.Seat}); err != nil {
 		return Verdict{}, err
 	}
-	first, before, err := c.log.Add(Scan{Ticket: v.Ticket, Gate: c.gate, At: now})
-	if err != nil {
+	first, before := c.bundle.firstEntry(code, c.log.bySeat[seatKey{code.Event, code.Seat}], now)
+	if _, _, err := c.log.Add(Scan{Ticket: v.Ticket, Gate: c.gate, At: now}); err != nil {
 		return Verdict{}, err
 	}
 	if before {
@@ -240,5 +251,5 @@ func (c *Checker) Check(text string, now time.Time) (Verdict, error) {
 func (c *Checker) Inside() int {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return len(c.log.first)
+	return len(c.log.bySeat)
 }

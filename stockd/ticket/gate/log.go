@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"slices"
 	"strings"
 	"time"
 	"unicode"
@@ -57,7 +58,7 @@ type Log struct {
 	file      *os.File
 	seatsFile *os.File
 	seats     Seats
-	first     map[seatKey]Scan
+	bySeat    map[seatKey][]Scan // in the order of Scan.compare
 	scans     []Scan
 	truncated int
 }
@@ -69,7 +70,7 @@ func OpenLog(path string) (*Log, error) {
 	if err != nil {
 		return nil, fmt.Errorf("open the log of scans: %w", err)
 	}
-	l := &Log{file: f, first: map[seatKey]Scan{}}
+	l := &Log{file: f, bySeat: map[seatKey][]Scan{}}
 	if err := l.open(path); err != nil {
 		_ = f.Close()
 		return nil, err
@@ -109,12 +110,11 @@ func (l *Log) open(path string) error {
 	return nil
 }
 
-// index records s if it is the earliest scan of its seat.
+// index adds s to the scans of its seat.
 func (l *Log) index(s Scan) {
 	seat := l.seats.seatOf(s.Ticket)
-	if before, ok := l.first[seat]; !ok || s.compare(before) < 0 {
-		l.first[seat] = s
-	}
+	i, _ := slices.BinarySearchFunc(l.bySeat[seat], s, Scan.compare)
+	l.bySeat[seat] = slices.Insert(l.bySeat[seat], i, s)
 }
 
 // Cut returns the number of bytes that OpenLog truncated as an incomplete last line.
@@ -134,7 +134,9 @@ func (l *Log) Add(s Scan) (first Scan, before bool, err error) {
 	if err := writeAndSync(l.file, append(line, '\n')); err != nil {
 		return first, false, errors.Join(fmt.Errorf("store the scan: %w", err), l.Close())
 	}
-	first, before = l.first[l.seats.seatOf(s.Ticket)]
+	if earlier := l.bySeat[l.seats.seatOf(s.Ticket)]; len(earlier) > 0 {
+		first, before = earlier[0], true
+	}
 	l.scans = append(l.scans, s)
 	l.index(s)
 	return first, before, nil

@@ -147,9 +147,9 @@ func (l *Log) addSeat(ticket uuid.UUID, seat seatKey) error {
 	}
 	placeholder := l.seats.seatOf(ticket)
 	l.seats.add(r)
-	if earlier, ok := l.first[placeholder]; ok { // scanned by a gate that stored no seats
-		delete(l.first, placeholder)
+	for _, earlier := range l.bySeat[placeholder] { // scanned by a gate that stored no seats
 		l.index(earlier)
 	}
+	delete(l.bySeat, placeholder)
 	return nil
 }

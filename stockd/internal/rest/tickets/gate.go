@@ -15,6 +15,7 @@ import (
 
 	"github.com/google/uuid"
 
+	"ticketrush/internal/admission"
 	"ticketrush/ledger"
 	"ticketrush/stockd/internal/rest"
 	"ticketrush/stockd/internal/rest/problem"
@@ -46,6 +47,7 @@ func (s *Server) bundle(r *http.Request, ev *rest.Event) (*gate.Bundle, error) {
 		Codes: map[uuid.UUID][]byte{},
 	}
 	b.SetKeys(s.Orders.TicketKeys())
+	b.SetDays(ev.Validity())
 	return b, nil
 }
 
@@ -103,6 +105,13 @@ func (s *Server) GetGateBundle(w http.ResponseWriter, r *http.Request) error {
 		}
 	}
 	b.SetTickets(ids, lastLoss)
+	if s.Door != nil {
+		seats, err := s.Door.LastScans(r.Context(), ev.Number)
+		if err != nil {
+			return err
+		}
+		b.SetLastScans(seats)
+	}
 	return rest.WriteJSON(w, http.StatusOK, b)
 }
 
@@ -197,6 +206,8 @@ type checkinsBody struct {
 	Gate  string     `json:"gate,omitempty"`
 	Code  string     `json:"code,omitempty"`
 	Scans []scanBody `json:"scans,omitempty"`
+	// Direction is "in", the default, or "out". It applies to Code.
+	Direction string `json:"direction,omitempty"`
 }
 
 type scanDoc struct {
@@ -259,11 +270,19 @@ func (s *Server) CheckIn(w http.ResponseWriter, r *http.Request) error {
 		}
 		return rest.WriteJSON(w, http.StatusOK, map[string]any{"results": docs})
 	}
-	v, err := s.verifyTicketCode(r, ev, body.Code)
+	exit := body.Direction == "out"
+	v, err := s.verifyTicketCode(r, ev, body.Code, exit)
 	if err != nil {
 		return err
 	}
-	if v.Result == gate.OK {
+	switch {
+	case exit && (v.Result == gate.OK || v.Result == gate.Revoked):
+		scan := admission.Scan{ID: rest.RequestID(req), Ticket: v.Ticket, Gate: body.Gate, At: s.Now(), APIKey: key.ID,
+			Exit: true}
+		if v, err = s.checkOut(r, ev, scan, v); err != nil {
+			return err
+		}
+	case v.Result == gate.OK:
 		found, err := s.Orders.CheckIn(r.Context(), ev.Number, v.Ticket, body.Gate, key.ID, rest.RequestID(req))
 		if err != nil {
 			return err
@@ -271,6 +290,25 @@ func (s *Server) CheckIn(w http.ResponseWriter, r *http.Request) error {
 		v = applyCheckin(v, found, ev)
 	}
 	return rest.WriteJSON(w, http.StatusOK, map[string]any{"results": []verdictDoc{verdictOf(v)}})
+}
+
+// checkOut records an exit, and returns v with its result.
+func (s *Server) checkOut(r *http.Request, ev *rest.Event, scan admission.Scan, v gate.Verdict) (gate.Verdict, error) {
+	if s.Door == nil {
+		return v, problem.InvalidField("/direction", "This server does not record exits.")
+	}
+	found, err := s.Door.Scan(r.Context(), admission.Scope{Event: ev.Number, Validity: ev.Validity()}, scan)
+	switch found.Result {
+	case admission.OK:
+		v.Result, v.Text = gate.OK, "Checked out. The ticket can enter again."
+	case admission.NotInside:
+		v.Result, v.Text = gate.NotInside, "Checked out, but this ticket was not checked in."
+	default:
+		v = applyCheckin(v, ledger.CheckinVerdict{Known: found.Result != admission.Unlisted,
+			VoidReason: found.Ticket.VoidReason}, ev)
+	}
+	v.Colour = v.Result.Colour()
+	return v, err
 }
 
 // applyCheckin combines v, the verdict from verifying a scanned ticket code, with found, the result of recording the
@@ -290,8 +328,8 @@ func applyCheckin(v gate.Verdict, found ledger.CheckinVerdict, ev *rest.Event) g
 	return v
 }
 
-// verifyTicketCode checks a ticket code as a gate with an up-to-date bundle would.
-func (s *Server) verifyTicketCode(r *http.Request, ev *rest.Event, code string) (gate.Verdict, error) {
+// verifyTicketCode checks a ticket code as a gate with an up-to-date bundle would. An exit is valid at any time.
+func (s *Server) verifyTicketCode(r *http.Request, ev *rest.Event, code string, exit bool) (gate.Verdict, error) {
 	b, err := s.bundle(r, ev)
 	if err != nil {
 		return gate.Verdict{}, err
@@ -310,7 +348,7 @@ func (s *Server) verifyTicketCode(r *http.Request, ev *rest.Event, code string) 
 				Salt: t.Salt})
 		}
 	}
-	return b.Judge(code, s.Now(), false), nil
+	return b.Judge(code, s.Now(), exit), nil
 }
 
 func (b *checkinsBody) check() (scans []ledger.Scan, err error) {
@@ -331,6 +369,9 @@ func (b *checkinsBody) check() (scans []ledger.Scan, err error) {
 		}
 	case len(b.Scans) > lateScansMax:
 		f.Add("/scans", "At most %d scans are allowed per request.", lateScansMax)
+	}
+	if b.Direction != "" && b.Direction != "in" && (b.Direction != "out" || b.Code == "") {
+		f.Add("/direction", "Must be in or, for a live scan, out. Send offline exits to door/scans.")
 	}
 	for i, one := range b.Scans[:min(len(b.Scans), lateScansMax)] {
 		at := fmt.Sprintf("/scans/%d", i)

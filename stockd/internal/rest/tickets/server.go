@@ -5,6 +5,7 @@ package tickets
 import (
 	netmail "net/mail"
 
+	"ticketrush/internal/admission"
 	"ticketrush/stockd/contact"
 	"ticketrush/stockd/internal/rest"
 )
@@ -13,6 +14,7 @@ import (
 type Config struct {
 	Node     Node
 	Orders   Orders
+	Door     *admission.Door
 	Contacts *contact.Book
 	MailFrom netmail.Address
 }

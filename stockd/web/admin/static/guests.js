@@ -50,6 +50,14 @@ function actions(event, g, refresh) {
     say(result.result === 'ok' ? `One ticket of ${g.name} is checked in.` : result.text, result.result !== 'ok');
     await refresh();
   };
+  const undo = async () => {
+    const {tickets} = await post(pathOf(event, '/door/lookups'), {query: g.order.slice(-12)});
+    const [latest] = tickets.filter((t) => t.entry && !t.void)
+      .sort((a, b) => Date.parse(b.last.at) - Date.parse(a.last.at));
+    if (latest) await post(pathOf(event, `/door/scans/${latest.entry}/undo`));
+    say(latest ? `One check-in of ${g.name} is undone.` : `${g.name} has no check-in to undo.`, !latest);
+    await refresh();
+  };
   const link = async () => await withSite(`The link for ${g.name}`, 'Show the link', () => {})
     && copyDialog(g.name, 'Send this link to your guest.', localStorage.getItem('shop') + g.link);
   const remove = async () => await dialog(
@@ -57,6 +65,7 @@ function actions(event, g, refresh) {
     hint('The tickets become void, and the places return to their allocation.')) && refresh();
   return [
     may('gate') && g.waiting?.length > 0 && rowButton('Check in', g.name, checkIn),
+    may('gate') && g.arrived > 0 && rowButton('Undo', `a check-in of ${g.name}`, undo),
     g.link && rowButton('Link', `for ${g.name}`, link),
     may('box_office') && [rowButton('PDF', `for ${g.name}`, () => download(`${g.name}.pdf`, g.pdf)),
       rowButton('Remove', g.name, remove)],
