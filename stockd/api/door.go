@@ -15,6 +15,7 @@ func (s *server) doorRoutes() []route {
 		{http.MethodPost, "/v1/events/{ev}/door-links", s.door.CreateLink, withKey, operate},
 		{http.MethodGet, "/v1/events/{ev}/door-links", s.door.ListLinks, withKey, operate},
 		{http.MethodDelete, "/v1/events/{ev}/door-links/{link}", s.door.RevokeLink, withKey, operate},
+		{http.MethodGet, "/v1/events/{ev}/door-links/{link}/qr", s.door.GetLinkQR, withKey, operate},
 		{http.MethodGet, "/v1/events/{ev}/door/tickets", s.door.ListTickets, withKey, operate},
 		{http.MethodPost, "/v1/events/{ev}/door/scans", s.door.Scan, withKey, scan},
 		{http.MethodPost, "/v1/events/{ev}/door/scans/{scan}/undo", s.door.Undo, withKey, scan},

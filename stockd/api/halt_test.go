@@ -67,6 +67,10 @@ func TestHaltStopsSalesButNotGates(t *testing.T) {
 	}
 	scan := fmt.Sprintf(`{"gate":"north","scans":[{"ticket":%q,"at":%q}]}`, ticket, time.Now().Format(time.RFC3339))
 	c.do(1, "POST", c.path+"/checkins", scan, ops).want(t, 200, "")
+	door := &doorTest{cluster: c.cluster, t: t, path: c.path}
+	phone := door.phone("North", false)
+	door.upload(phone, 0, doorScan{"0198f7f5-7f3c-7c52-9c1d-1b6d5f0c2a11", fmt.Sprint(ticket), "out", time.Now()})
+	door.wantCounts(phone, "1 0 0")
 	c.do(0, "POST", payURL[strings.Index(payURL, "/sandbox/"):], `{"action":"success"}`,
 		without("Idempotency-Key")).want(t, 200, "")
 	if state := c.do(0, "GET", paying, "", ops).string("state"); state != "paying" {

@@ -119,10 +119,28 @@ func (s *Server) ListLinks(w http.ResponseWriter, r *http.Request) error {
 			links = append(links, s.describeLink(ev, link))
 		}
 	}
-	if len(links) > 0 { // the list has the secrets of other keys' links too
-		s.AuditRead(r, rest.Credential{Key: &key}, "door.links", rest.PrefixEvent+ev.ID.String(), "")
+	if len(links) > 0 {
+		s.auditSecrets(r, ev, key)
 	}
 	return rest.WriteJSON(w, http.StatusOK, map[string]any{"links": links})
+}
+
+// auditSecrets records that a key has read the secrets of links, which other keys may have created.
+func (s *Server) auditSecrets(r *http.Request, ev *rest.Event, key rest.Key) {
+	s.AuditRead(r, rest.Credential{Key: &key}, "door.links", rest.PrefixEvent+ev.ID.String(), "")
+}
+
+// pathLink returns the event's link that the request's path names.
+func (s *Server) pathLink(r *http.Request, ev *rest.Event) (link db.DoorLinkGetRow, _ error) {
+	id, err := uuid.Parse(r.PathValue("link"))
+	if err != nil {
+		return link, problem.InvalidField("link", "Use the id of a door link.")
+	}
+	link, err = s.Door.Queries.DoorLinkGet(r.Context(), id)
+	if errors.Is(err, ledger.ErrNotFound) || err == nil && link.Event != ev.Number {
+		return link, problem.New(problem.NotFound, "The event has no such door link.")
+	}
+	return link, err
 }
 
 // RevokeLink handles DELETE /v1/events/{ev}/door-links/{link}.
@@ -131,25 +149,18 @@ func (s *Server) RevokeLink(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	id, err := uuid.Parse(r.PathValue("link"))
-	if err != nil {
-		return problem.InvalidField("link", "Use the id of a door link.")
-	}
-	link, err := s.Door.Queries.DoorLinkGet(r.Context(), id)
-	if errors.Is(err, ledger.ErrNotFound) || err == nil && link.Event != ev.Number {
-		return problem.New(problem.NotFound, "The event has no such door link.")
-	}
+	link, err := s.pathLink(r, ev)
 	if err != nil {
 		return err
 	}
-	revoked, err := s.Door.Queries.DoorLinkRevoke(r.Context(), s.Now(), id)
+	revoked, err := s.Door.Queries.DoorLinkRevoke(r.Context(), s.Now(), link.ID)
 	if err != nil {
 		return err
 	}
 	if revoked > 0 {
 		s.Audit(r, key, "door.revoke", rest.PrefixEvent+ev.ID.String(), fmt.Sprintf("%q, %s", link.Name, link.ID))
 	}
-	s.frameLinks.Remove(id)
+	s.frameLinks.Remove(link.ID)
 	w.WriteHeader(http.StatusNoContent)
 	return nil
 }

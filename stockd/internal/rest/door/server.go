@@ -1,8 +1,8 @@
 // Package door serves the API's routes for scanners: door links, the ticket feed, scans, lookups, camera frames and
 // the count of visitors. Package admission decides and stores the scans.
 //
-// Most handlers serve two routes: one under /v1/door/ for the cookie of a door link, and one under /v1/events/{ev}/door/
-// for API keys with the scope gate.
+// Most handlers serve two routes: one under /v1/door/ for the cookie of a door link, and one under
+// /v1/events/{ev}/door/ for API keys with the scope gate.
 package door
 
 import (
