@@ -35,14 +35,15 @@ INSERT INTO ledger.door_undos(rehearsal, scan, ticket)
 SELECT @rehearsal::boolean, unnest(@scans::uuid[]), unnest(@tickets::uuid[]) ON CONFLICT DO NOTHING;
 
 -- Writes entries and rejected repeats as the previous release does, whose nodes read only this table. A retry of an
--- online scan has another time, so it is recognized by its request.
+-- online scan has another time, so it is recognized by its request. The ticket of a restored scan may be lost.
 -- name: CheckinsInsert :exec
 INSERT INTO ledger.checkins(ticket, gate, at, offline, again, api_key, request)
 SELECT s.ticket, s.gate, s.at, s.offline, s.again, s.api_key, CASE WHEN NOT s.offline THEN s.id END
   FROM (SELECT unnest(@ids::uuid[]) AS id, unnest(@tickets::uuid[]) AS ticket, unnest(@gates::text[]) AS gate,
                unnest(@ats::timestamptz[]) AS at, unnest(@offline::boolean[]) AS offline,
                unnest(@repeats::boolean[]) AS again, unnest(@keys::uuid[]) AS api_key) s
- WHERE s.offline OR NOT EXISTS (SELECT 1 FROM ledger.checkins c WHERE c.ticket = s.ticket AND c.request = s.id OFFSET 0)
+ WHERE EXISTS (SELECT 1 FROM ledger.tickets t WHERE t.id = s.ticket OFFSET 0) AND (s.offline
+    OR NOT EXISTS (SELECT 1 FROM ledger.checkins c WHERE c.ticket = s.ticket AND c.request = s.id OFFSET 0))
     ON CONFLICT (ticket, gate, at) DO NOTHING;
 
 -- Returns the transactions that have not committed: those from next on, and those in running.

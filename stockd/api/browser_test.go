@@ -23,9 +23,9 @@ func TestContractCORSCoversBuyerRoutes(t *testing.T) {
 			needsKey = keyed && (i == 0 || needsKey)
 		}
 		name := rt.method + " " + rt.path
-		// Without a key, the list of orders reads only cookies.
+		// Without a key, the list of orders reads only cookies, as do the routes of door links.
 		if strings.HasPrefix(rt.path, "/v1/") && !needsKey && name != "GET /v1/orders" &&
-			name != "POST /v1/webhooks/{provider}" {
+			name != "POST /v1/webhooks/{provider}" && !strings.HasPrefix(rt.path, "/v1/door/") {
 			want = append(want, name)
 		}
 	}

@@ -19,7 +19,7 @@ import (
 	"ticketrush/stockd/ticket/gate"
 )
 
-// doorTest is an event that began an hour ago and lasts three days. The type child is valid only on its last day.
+// doorTest is an event that begins in an hour and lasts three days. The type child is valid only on its last day.
 type doorTest struct {
 	*cluster
 	t    *testing.T
@@ -43,7 +43,7 @@ func TestDoor(t *testing.T) {
 }
 
 func newDoorTest(t *testing.T, c *cluster, slug string) *doorTest {
-	ops, start := bearerKey(opsKey), time.Now().UTC().Add(-time.Hour)
+	ops, start := bearerKey(opsKey), time.Now().UTC().Add(time.Hour)
 	chart := c.do(0, "POST", "/v1/charts?name="+slug, string(chartText()), ops)
 	c.do(0, "POST", "/v1/events", fmt.Sprintf(`{"slug":%q,"name":"Fair","chart":%q,"starts_at":%q,"ends_at":%q,
 		"sales_until":%[4]q,"currency":"EUR","room":"e2e","types":["adult","child"],"prices":[%s],"days":{"child":[%q]},
@@ -159,7 +159,8 @@ func (d *doorTest) links() {
 
 	link = d.do(0, "POST", links, `{"name":"West"}`, ops)
 	d.execute(`UPDATE ledger.events SET starts_at = starts_at - interval '5 days', ends_at = ends_at - interval '5 days',
-		sales_until = sales_until - interval '5 days', ver = ver + 1 WHERE slug = 'links'`)
+		sales_until = sales_until - interval '5 days', ver = ver + 1 WHERE slug = 'links';
+		UPDATE ledger.catalog_version SET ver = ver + 1`)
 	d.until("the link expires", func() bool { return d.exchange(link).status != http.StatusOK })
 	wantInvalid(d.exchange(link), "expired")
 }
