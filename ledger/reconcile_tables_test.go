@@ -103,6 +103,7 @@ var otherTables = map[string]string{
 	`price_tiers former_terms codes code_batches`:                "prices on offer; an order line stores what was charged",
 	`late_payments deferred_payment_events payment_names settlement_repeats mass_refunds
 	outbox`: "pending work and lookups, which no posting is derived from",
+	`door_scans door_undos door_links`:                            "entries and exits, without amounts",
 	`sandbox_payments sandbox_refunds`:                            "the accounts of the test provider",
 	`billing contacts guests ticket_holders payment_event_bodies`: erasable,
 	`staff_sessions

@@ -260,6 +260,9 @@ desk_deposits          ----     R---     R---     R---     R---
 desk_invoice_payments  ----     R---     R---     R---     R---
 desk_payments          ----     RI--     R---     R---     R---
 disputes               ----     RIU-     R---     R---     R---
+door_links             RIu-     ----     ----     ----     ----
+door_scans             ----     RI--     R---     R---     R---
+door_undos             ----     RI--     R---     R---     R---
 event_changes          RI--     R---     R---     R---     R---
 event_pictures         RIu-     R---     R---     R---     R---
 events                 RIu-     R-u-     R---     R---     R---

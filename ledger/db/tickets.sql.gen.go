@@ -15,128 +15,6 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-const CheckinInsert = `-- name: CheckinInsert :exec
-INSERT INTO ledger.checkins(ticket, gate, at, offline, again, api_key, request)
-SELECT s.ticket, s.gate, s.at, $1, s.again, $2, $3
-  FROM (SELECT unnest($4::uuid[]) AS ticket, unnest($5::text[]) AS gate,
-      unnest($6::timestamptz[]) AS at, unnest($7::boolean[]) AS again) s
-    ON CONFLICT (ticket, gate, at) DO NOTHING
-`
-
-type CheckinInsertParams struct {
-	Offline bool
-	ApiKey  uuid.UUID
-	Request uuid.NullUUID
-	Tickets []uuid.UUID
-	Gates   []string
-	Ats     []time.Time
-	Doubles []bool
-}
-
-func (q *Queries) CheckinInsert(ctx context.Context, arg CheckinInsertParams) error {
-	_, err := q.db.ExecContext(ctx, CheckinInsert,
-		arg.Offline,
-		arg.ApiKey,
-		arg.Request,
-		pq.Array(arg.Tickets),
-		pq.Array(arg.Gates),
-		pq.Array(arg.Ats),
-		pq.Array(arg.Doubles),
-	)
-	return err
-}
-
-const CheckinLock = `-- name: CheckinLock :many
-SELECT t.id, t.seat, coalesce(t.void_reason, '')::text AS void_reason FROM ledger.tickets t
-    WHERE t.id = ANY ($1::uuid[]) AND t.event = $2
- ORDER BY t.id FOR NO KEY UPDATE
-`
-
-type CheckinLockRow struct {
-	ID         uuid.UUID
-	Seat       stock.SeatID
-	VoidReason string
-}
-
-// Locks tickets in ID order, which serializes concurrent scans.
-func (q *Queries) CheckinLock(ctx context.Context, tickets []uuid.UUID, event stock.EventID) ([]CheckinLockRow, error) {
-	rows, err := q.db.QueryContext(ctx, CheckinLock, pq.Array(tickets), event)
-	if err != nil {
-		return nil, err
-	}
-	defer rows.Close()
-	items := []CheckinLockRow{}
-	for rows.Next() {
-		var i CheckinLockRow
-		if err := rows.Scan(&i.ID, &i.Seat, &i.VoidReason); err != nil {
-			return nil, err
-		}
-		items = append(items, i)
-	}
-	if err := rows.Close(); err != nil {
-		return nil, err
-	}
-	if err := rows.Err(); err != nil {
-		return nil, err
-	}
-	return items, nil
-}
-
-const CheckinsOfSeats = `-- name: CheckinsOfSeats :many
-SELECT w.seat::bigint AS seat, c.ticket, c.gate, c.at, c.offline, c.again, c.request
-  FROM unnest($1::bigint[]) AS w(seat),
-       LATERAL (SELECT x.id FROM ledger.tickets x
-                 WHERE x.event = $2 AND x.seat = w.seat AND x.voided_at IS NULL
-                UNION ALL
-                SELECT x.id FROM ledger.tickets x
-                 WHERE x.event = $2 AND x.seat = w.seat AND x.voided_at IS NOT NULL) t,
-       LATERAL (SELECT y.ticket, y.gate, y.at, y.offline, y.again, y.request FROM ledger.checkins y
-                 WHERE y.ticket = t.id OFFSET 0) c
- ORDER BY c.at, c.gate
-`
-
-type CheckinsOfSeatsRow struct {
-	Seat    int64
-	Ticket  uuid.UUID
-	Gate    string
-	At      time.Time
-	Offline bool
-	Again   bool
-	Request uuid.NullUUID
-}
-
-// Returns the scans of all current and former tickets for the seats. Each half of the union uses its own partial index.
-func (q *Queries) CheckinsOfSeats(ctx context.Context, seats []int64, event stock.EventID) ([]CheckinsOfSeatsRow, error) {
-	rows, err := q.db.QueryContext(ctx, CheckinsOfSeats, pq.Array(seats), event)
-	if err != nil {
-		return nil, err
-	}
-	defer rows.Close()
-	items := []CheckinsOfSeatsRow{}
-	for rows.Next() {
-		var i CheckinsOfSeatsRow
-		if err := rows.Scan(
-			&i.Seat,
-			&i.Ticket,
-			&i.Gate,
-			&i.At,
-			&i.Offline,
-			&i.Again,
-			&i.Request,
-		); err != nil {
-			return nil, err
-		}
-		items = append(items, i)
-	}
-	if err := rows.Close(); err != nil {
-		return nil, err
-	}
-	if err := rows.Err(); err != nil {
-		return nil, err
-	}
-	return items, nil
-}
-
 const EventForTickets = `-- name: EventForTickets :one
 SELECT uid, coalesce(ends_at, starts_at + interval '24 hours', created_at)::timestamptz AS valid_until
   FROM ledger.events WHERE id = $1
@@ -437,7 +315,7 @@ type TicketGetRow struct {
 	CheckedIn      bool
 }
 
-// Tickets, check-ins and invoices.
+// Tickets and invoices.
 func (q *Queries) TicketGet(ctx context.Context, id uuid.UUID) (TicketGetRow, error) {
 	row := q.db.QueryRowContext(ctx, TicketGet, id)
 	var i TicketGetRow
@@ -848,34 +726,6 @@ func (q *Queries) TicketsRevoked(ctx context.Context, event stock.EventID, after
 			return nil, err
 		}
 		items = append(items, i)
-	}
-	if err := rows.Close(); err != nil {
-		return nil, err
-	}
-	if err := rows.Err(); err != nil {
-		return nil, err
-	}
-	return items, nil
-}
-
-const TicketsWithoutCheckin = `-- name: TicketsWithoutCheckin :many
-SELECT w.id::uuid FROM unnest($1::uuid[]) AS w(id)
- WHERE NOT EXISTS (SELECT 1 FROM ledger.checkins c WHERE c.ticket = w.id OFFSET 0)
-`
-
-func (q *Queries) TicketsWithoutCheckin(ctx context.Context, tickets []uuid.UUID) ([]uuid.UUID, error) {
-	rows, err := q.db.QueryContext(ctx, TicketsWithoutCheckin, pq.Array(tickets))
-	if err != nil {
-		return nil, err
-	}
-	defer rows.Close()
-	items := []uuid.UUID{}
-	for rows.Next() {
-		var w_id uuid.UUID
-		if err := rows.Scan(&w_id); err != nil {
-			return nil, err
-		}
-		items = append(items, w_id)
 	}
 	if err := rows.Close(); err != nil {
 		return nil, err

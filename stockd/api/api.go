@@ -12,6 +12,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"ticketrush/client"
+	"ticketrush/internal/admission"
 	"ticketrush/ledger/finance"
 	"ticketrush/pass"
 	"ticketrush/pass/account"
@@ -34,6 +35,8 @@ type Config struct {
 	Contacts *contact.Book
 	// Sellers stores the organisers' seller profiles. If it is nil, no event has a seller.
 	Sellers *seller.Store
+	// Door stores entries and exits. If it is nil, the API supports neither scanners nor exits.
+	Door *admission.Door
 	// Tokens issues and verifies the bearer tokens of holds, orders and tickets.
 	Tokens *order.Tokens
 	// RoomKeys verifies passes. If it is nil, only API keys can create holds for events that have a room.

@@ -119,6 +119,24 @@ DELETE /v1/keys/{name}                             401    401   401    yes yes  
 GET    /v1/events/{ev}/gate-bundle                 401    401   401    yes yes       403        403     403  yes  403     yes  403   401   401
 GET    /v1/events/{ev}/revocations                 401    401   401    yes yes       403        403     403  yes  403     yes  403   401   401
 POST   /v1/events/{ev}/checkins                    401    401   401    yes yes       403        403     403  yes  403     yes  403   401   401
+POST   /v1/events/{ev}/door-links                  401    401   401    yes yes       403        403     403  403  403     yes  403   401   401
+GET    /v1/events/{ev}/door-links                  401    401   401    yes yes       403        403     403  403  403     yes  403   401   401
+DELETE /v1/events/{ev}/door-links/{link}           401    401   401    yes yes       403        403     403  403  403     yes  403   401   401
+GET    /v1/events/{ev}/door-links/{link}/qr        401    401   401    yes yes       403        403     403  403  403     yes  403   401   401
+GET    /v1/events/{ev}/door/tickets                401    401   401    yes yes       403        403     403  yes  403     yes  403   401   401
+POST   /v1/events/{ev}/door/scans                  401    401   401    yes yes       403        403     403  yes  403     yes  403   401   401
+POST   /v1/events/{ev}/door/scans/{scan}/undo      401    401   401    yes yes       403        403     403  yes  403     yes  403   401   401
+POST   /v1/events/{ev}/door/lookups                401    401   401    yes yes       403        403     403  yes  403     yes  403   401   401
+GET    /v1/events/{ev}/door/status                 401    401   401    yes yes       403        403     403  yes  403     yes  403   401   401
+POST   /v1/door/session                            yes    yes   yes    yes yes       yes        yes     yes  yes  yes     yes  yes   yes   yes
+DELETE /v1/door/session                            yes    yes   yes    yes yes       yes        yes     yes  yes  yes     yes  yes   yes   yes
+GET    /v1/door/session                            401    401   401    401 401       401        401     401  401  401     401  401   401   401
+GET    /v1/door/tickets                            401    401   401    401 401       401        401     401  401  401     401  401   401   401
+POST   /v1/door/scans                              401    401   401    401 401       401        401     401  401  401     401  401   401   401
+POST   /v1/door/scans/{scan}/undo                  401    401   401    401 401       401        401     401  401  401     401  401   401   401
+POST   /v1/door/lookups                            401    401   401    401 401       401        401     401  401  401     401  401   401   401
+GET    /v1/door/status                             401    401   401    401 401       401        401     401  401  401     401  401   401   401
+POST   /v1/door/frames                             401    401   401    401 401       401        401     401  401  401     401  401   401   401
 GET    /v1/feed                                    401    401   401    yes yes       yes        403     yes  403  403     yes  yes   401   401
 POST   /v1/webhooks/{provider}                     401    401   401    401 401       401        401     401  401  401     401  401   401   401
 GET    /v1/openapi.yaml                            yes    yes   yes    yes yes       yes        yes     yes  yes  yes     yes  yes   yes   yes
@@ -292,7 +310,7 @@ func (c *cluster) createResources(organiser option) (names *strings.Replacer, to
 	payment := paid.body["payments"].([]any)[0].(map[string]any)["pay_url"].(string)
 	move := c.do(0, "PUT", "/v1/events/artsnight/areas/floor", `{"capacity":50}`, organiser).want(c.t, 200, "")
 	names = strings.NewReplacer(
-		"/moves/{id}", "/moves/"+move.string("id"), "{area}", "floor",
+		"/moves/{id}", "/moves/"+move.string("id"), "{area}", "floor", "{link}", "x", "{scan}", "x",
 		"GET /v1/events/{ev}/cancellation", "GET /v1/events/off/cancellation", "{ev}", "artsnight",
 		"/v1/holds/{id}", "/v1/holds/"+live.string("id"), "{id}", order.string("id"),
 		"{batch}", "fans", "{ticket}", ticket, "{file}", ticket+".svg", "{offer}", offer.string("id"),

@@ -2303,7 +2303,7 @@ paths:
       tags: [gates]
       summary: Check a ticket in, or upload offline scans.
       description: |
-        If the ticket, or another ticket for its seat, was scanned before, the result is `again`, with the gate and time of that scan. Of two simultaneous
+        If the ticket, or another ticket for its seat, has entered and not left, the result is `again`, with the gate and time of that scan. Of two simultaneous
         scans, exactly one is first. Every verdict has status 200, including red ones. Offline scans can be uploaded repeatedly and in any order.
       security: [{apiKey: [gate]}]
       parameters: [{$ref: '#/components/parameters/IdempotencyKey'}]
@@ -2317,6 +2317,7 @@ paths:
               properties:
                 gate: {type: string, minLength: 1, maxLength: 64, description: The gate's name.}
                 code: {type: string, maxLength: 1000, description: The code that was just scanned.}
+                direction: {type: string, enum: [in, out], description: "`out` records an exit, after which the ticket can enter again. Only with `code`."}
                 scans:
                   type: array
                   maxItems: 500
@@ -2344,6 +2345,224 @@ paths:
         '403': {$ref: '#/components/responses/Forbidden'}
         '404': {$ref: '#/components/responses/NotFound'}
         '422': {$ref: '#/components/responses/Unprocessable'}
+        default: {$ref: '#/components/responses/Refused'}
+
+  /v1/events/{ev}/door-links:
+    parameters: [{$ref: '#/components/parameters/EventPath'}]
+    post:
+      operationId: createDoorLink
+      tags: [gates]
+      summary: Create a link with which door staff scan tickets.
+      description: |
+        A link expires a day after the event's tickets do, and ends with the API key that created it. An event has at most 200.
+        A rehearsal link ignores times and days, and its scans are no real entries. An Idempotency-Key is optional.
+      security: [{apiKey: [organiser]}]
+      requestBody: {required: true, content: {application/json: {schema: {type: object, additionalProperties: false, required: [name], properties: {name: {type: string, minLength: 1, maxLength: 64, description: The name of the gate.}, rehearsal: {type: boolean}}}}}}
+      responses:
+        '200': {description: 'The link that an earlier request with this Idempotency-Key created.', content: {application/json: {schema: {$ref: '#/components/schemas/DoorLink'}}}}
+        '201': {description: 'The new link.', content: {application/json: {schema: {$ref: '#/components/schemas/DoorLink'}}}}
+        default: {$ref: '#/components/responses/Refused'}
+    get:
+      operationId: listDoorLinks
+      tags: [gates]
+      summary: List the active door links, newest first.
+      security: [{apiKey: [organiser]}]
+      responses:
+        '200': {description: 'The links.', content: {application/json: {schema: {type: object, additionalProperties: false, required: [links], properties: {links: {type: array, items: {$ref: '#/components/schemas/DoorLink'}}}}}}}
+        default: {$ref: '#/components/responses/Refused'}
+
+  /v1/events/{ev}/door-links/{link}:
+    parameters: [{$ref: '#/components/parameters/EventPath'}, {name: link, in: path, required: true, schema: {type: string}, description: A UUID., example: 0198f7f5-7f3c-7c52-9c1d-1b6d5f0c2a11}]
+    delete:
+      operationId: revokeDoorLink
+      tags: [gates]
+      summary: Revoke a door link.
+      security: [{apiKey: [organiser]}]
+      responses:
+        '204': {description: 'Revoked.'}
+        default: {$ref: '#/components/responses/Refused'}
+
+  /v1/events/{ev}/door-links/{link}/qr:
+    parameters: [{$ref: '#/components/parameters/EventPath'}, {name: link, in: path, required: true, schema: {type: string}, description: A UUID., example: 0198f7f5-7f3c-7c52-9c1d-1b6d5f0c2a11}]
+    get:
+      operationId: getDoorLinkQR
+      tags: [gates]
+      summary: Get a door link as a QR code.
+      security: [{apiKey: [organiser]}]
+      parameters: [{name: origin, in: query, required: true, description: The origin of the shop., schema: {type: string, maxLength: 300}, example: 'https://tickets.example'}]
+      responses:
+        '200': {description: The image., content: {image/svg+xml: {schema: {type: string}}}}
+        default: {$ref: '#/components/responses/Refused'}
+
+  /v1/door/session:
+    post:
+      operationId: openDoorSession
+      tags: [gates]
+      summary: Exchange a door link's secret for a cookie.
+      security: []
+      requestBody: {required: true, content: {application/json: {schema: {type: object, additionalProperties: false, required: [secret], properties: {secret: {type: string, description: The part of the link after the hash sign.}}}}}}
+      responses:
+        '200': {description: 'The session. The response sets the HttpOnly cookie `door`.', content: {application/json: {schema: {$ref: '#/components/schemas/DoorSession'}}}}
+        default: {$ref: '#/components/responses/Refused'}
+    get:
+      operationId: getDoorSession
+      tags: [gates]
+      summary: Get the event and gate of the cookie's door link.
+      security: [{doorLink: []}]
+      responses:
+        '200': {description: 'The session.', content: {application/json: {schema: {$ref: '#/components/schemas/DoorSession'}}}}
+        default: {$ref: '#/components/responses/Refused'}
+    delete:
+      operationId: closeDoorSession
+      tags: [gates]
+      summary: Delete the cookie of a door link.
+      security: []
+      responses:
+        '204': {description: 'Deleted.'}
+        default: {$ref: '#/components/responses/Refused'}
+
+  /v1/door/tickets:
+    get:
+      operationId: listDoorTickets
+      tags: [gates]
+      summary: Download all tickets and who is inside, and then the changes.
+      description: |
+        Repeat at once while `more` is true, and then poll. Rows replace earlier ones and may repeat; no change is skipped.
+      security: [{doorLink: []}]
+      parameters: [{name: since, in: query, description: '`next` of the previous response. Omit it to start.', schema: {type: string}}]
+      responses:
+        '200': {description: 'A page of up to 5,000 tickets and seats.', content: {application/json: {schema: {$ref: '#/components/schemas/DoorTickets'}}}}
+        default: {$ref: '#/components/responses/Refused'}
+
+  /v1/door/scans:
+    post:
+      operationId: scanAtDoor
+      tags: [gates]
+      summary: Scan a ticket in or out, or upload offline scans.
+      description: |
+        A scan's `id` makes retries harmless. If an online scan times out and is then decided offline, upload it with the same `id`.
+        Batches may arrive in any order. Every verdict has status 200.
+      security: [{doorLink: []}]
+      requestBody: {required: true, content: {application/json: {schema: {$ref: '#/components/schemas/DoorScans'}}}}
+      responses:
+        '200': {description: 'The verdict of an online scan, or the conflicts of a batch.', content: {application/json: {schema: {oneOf: [{$ref: '#/components/schemas/DoorVerdict'}, {$ref: '#/components/schemas/DoorUpload'}]}}}}
+        default: {$ref: '#/components/responses/Refused'}
+
+  /v1/door/scans/{scan}/undo:
+    parameters: [{name: scan, in: path, required: true, schema: {type: string}, description: A UUID., example: 0198f7f5-7f3c-7c52-9c1d-1b6d5f0c2a11}]
+    post:
+      operationId: undoScan
+      tags: [gates]
+      summary: Undo an entry or exit.
+      description: |
+        Idempotent, permanent and recorded in the audit log.
+      security: [{doorLink: []}]
+      responses:
+        '200': {description: 'The state of the seat afterwards.', content: {application/json: {schema: {$ref: '#/components/schemas/DoorUndo'}}}}
+        default: {$ref: '#/components/responses/Refused'}
+
+  /v1/door/lookups:
+    post:
+      operationId: lookUpAtDoor
+      tags: [gates]
+      summary: Find tickets by name or order number.
+      description: |
+        Matches whole words of a buyer's name, and the beginnings of words for guests and holders. Limited to one lookup a second, in bursts of 30.
+        The audit log records the orders found. The result has no addresses and no codes.
+      security: [{doorLink: []}]
+      requestBody: {required: true, content: {application/json: {schema: {type: object, additionalProperties: false, required: [query], properties: {query: {type: string, maxLength: 100}}}}}}
+      responses:
+        '200': {description: 'Up to 50 tickets.', content: {application/json: {schema: {$ref: '#/components/schemas/DoorLookup'}}}}
+        default: {$ref: '#/components/responses/Refused'}
+
+  /v1/door/status:
+    get:
+      operationId: getDoorStatus
+      tags: [gates]
+      summary: Count who is inside, and list conflicts.
+      security: [{doorLink: []}]
+      responses:
+        '200': {description: 'The counts. Above 2,000 tickets, they may be five seconds old.', content: {application/json: {schema: {$ref: '#/components/schemas/DoorStatus'}}}}
+        default: {$ref: '#/components/responses/Refused'}
+
+  /v1/events/{ev}/door/tickets:
+    parameters: [{$ref: '#/components/parameters/EventPath'}]
+    get:
+      operationId: listDoorTicketsWithKey
+      tags: [gates]
+      summary: Download all tickets and who is inside, and then the changes.
+      description: |
+        Like the operation under /v1/door, with an API key.
+      security: [{apiKey: [gate]}]
+      parameters: [{name: since, in: query, description: '`next` of the previous response. Omit it to start.', schema: {type: string}}]
+      responses:
+        '200': {description: 'A page of up to 5,000 tickets and seats.', content: {application/json: {schema: {$ref: '#/components/schemas/DoorTickets'}}}}
+        default: {$ref: '#/components/responses/Refused'}
+
+  /v1/events/{ev}/door/scans:
+    parameters: [{$ref: '#/components/parameters/EventPath'}]
+    post:
+      operationId: scanAtDoorWithKey
+      tags: [gates]
+      summary: Scan a ticket in or out, or upload offline scans.
+      description: |
+        Like the operation under /v1/door, with an API key.
+      security: [{apiKey: [gate]}]
+      requestBody: {required: true, content: {application/json: {schema: {$ref: '#/components/schemas/DoorScans'}}}}
+      responses:
+        '200': {description: 'The verdict of an online scan, or the conflicts of a batch.', content: {application/json: {schema: {oneOf: [{$ref: '#/components/schemas/DoorVerdict'}, {$ref: '#/components/schemas/DoorUpload'}]}}}}
+        default: {$ref: '#/components/responses/Refused'}
+
+  /v1/events/{ev}/door/scans/{scan}/undo:
+    parameters: [{$ref: '#/components/parameters/EventPath'}, {name: scan, in: path, required: true, schema: {type: string}, description: A UUID., example: 0198f7f5-7f3c-7c52-9c1d-1b6d5f0c2a11}]
+    post:
+      operationId: undoScanWithKey
+      tags: [gates]
+      summary: Undo an entry or exit.
+      description: |
+        Like the operation under /v1/door, with an API key.
+      security: [{apiKey: [gate]}]
+      responses:
+        '200': {description: 'The state of the seat afterwards.', content: {application/json: {schema: {$ref: '#/components/schemas/DoorUndo'}}}}
+        default: {$ref: '#/components/responses/Refused'}
+
+  /v1/events/{ev}/door/lookups:
+    parameters: [{$ref: '#/components/parameters/EventPath'}]
+    post:
+      operationId: lookUpAtDoorWithKey
+      tags: [gates]
+      summary: Find tickets by name or order number.
+      description: |
+        Like the operation under /v1/door, with an API key.
+      security: [{apiKey: [gate]}]
+      requestBody: {required: true, content: {application/json: {schema: {type: object, additionalProperties: false, required: [query], properties: {query: {type: string, maxLength: 100}}}}}}
+      responses:
+        '200': {description: 'Up to 50 tickets.', content: {application/json: {schema: {$ref: '#/components/schemas/DoorLookup'}}}}
+        default: {$ref: '#/components/responses/Refused'}
+
+  /v1/events/{ev}/door/status:
+    parameters: [{$ref: '#/components/parameters/EventPath'}]
+    get:
+      operationId: getDoorStatusWithKey
+      tags: [gates]
+      summary: Count who is inside, and list conflicts.
+      security: [{apiKey: [gate]}]
+      parameters: [{name: rehearsal, in: query, description: Count the scans of rehearsal links instead., schema: {type: boolean}}]
+      responses:
+        '200': {description: 'The counts. Above 2,000 tickets, they may be five seconds old.', content: {application/json: {schema: {$ref: '#/components/schemas/DoorStatus'}}}}
+        default: {$ref: '#/components/responses/Refused'}
+
+  /v1/door/frames:
+    post:
+      operationId: readDoorFrame
+      tags: [gates]
+      summary: Decode the QR or Aztec code in a camera frame.
+      description: |
+        A frame has at most 256 KiB and 1,024 pixels a side. A link may send 30 a second. After 429 or 503, send a newer frame.
+      security: [{doorLink: []}]
+      requestBody: {required: true, content: {image/jpeg: {schema: {type: string, format: binary}}, image/png: {schema: {type: string, format: binary}}}}
+      responses:
+        '200': {description: 'The code, or an empty string.', content: {application/json: {schema: {type: object, additionalProperties: false, required: [code], properties: {code: {type: string}}}}}}
         default: {$ref: '#/components/responses/Refused'}
 
   /v1/webhooks/{provider}:
@@ -2671,6 +2890,7 @@ components:
       in: header
       name: Authorization
       description: '`WaitingRoom <pass>`: the pass of the event''s room.'
+    doorLink: {type: apiKey, in: cookie, name: door, description: Set by `POST /v1/door/session`.}
     edge:
       type: apiKey
       in: header
@@ -4430,16 +4650,199 @@ components:
         seats: {type: object, description: 'Names of seats that are sold, by number.', additionalProperties: {type: string}}
         tickets: {type: string, description: 'The IDs of the valid tickets, 16 bytes each, in ascending order, as one base64 string.'}
         complete_until: {description: 'A code that was signed before this time and is missing from tickets is not valid in the ledger.', $ref: '#/components/schemas/Time'}
+        days: {type: object, description: 'The periods of the ticket types that are limited to days, by name.', additionalProperties: {type: array, items: {type: object, additionalProperties: false, required: [from, until], properties: {from: {$ref: '#/components/schemas/Time'}, until: {$ref: '#/components/schemas/Time'}}}}}
+        last_scans: {type: object, description: 'The latest entry or exit, by seat.', additionalProperties: {type: object, additionalProperties: false, required: [ticket, gate, at], properties: {ticket: {type: string, format: uuid}, gate: {type: string}, at: {$ref: '#/components/schemas/Time'}, exit: {type: boolean}}}}
         holders: {type: object, description: 'Sealed names, by ticket.', additionalProperties: {type: string}}
         revoked: {type: object, description: 'Why a ticket is void.', additionalProperties: {type: string}}
         since: {type: string}
+
+    DoorLink:
+      type: object
+      additionalProperties: false
+      required: [id, name, rehearsal, path, created_at, created_by, expires_at]
+      properties:
+        id: {type: string, format: uuid}
+        name: {type: string}
+        rehearsal: {type: boolean}
+        path: {type: string, description: 'Append it to the origin of the shop. It contains the secret.'}
+        created_at: {$ref: '#/components/schemas/Time'}
+        created_by: {type: string}
+        expires_at: {$ref: '#/components/schemas/Time'}
+
+    DoorSession:
+      type: object
+      additionalProperties: false
+      required: [link, gate, rehearsal, expires_at, now, event]
+      properties:
+        link: {type: string, format: uuid}
+        gate: {type: string}
+        rehearsal: {type: boolean}
+        expires_at: {$ref: '#/components/schemas/Time'}
+        now: {$ref: '#/components/schemas/Time'}
+        event: {type: object, additionalProperties: false, required: [id, slug, name, venue, time_zone, starts_at], properties: {id: {type: string}, slug: {type: string}, name: {type: string}, venue: {type: string}, time_zone: {type: string}, starts_at: {$ref: '#/components/schemas/Time'}}}
+
+    DoorTickets:
+      type: object
+      additionalProperties: false
+      required: [reset, more, next, now, rehearsal, rules, tickets, seats]
+      properties:
+        reset: {type: boolean, description: 'Discard all earlier rows first. Set on the first page, and after Postgres has restarted or failed over.'}
+        more: {type: boolean}
+        next: {type: string}
+        now: {$ref: '#/components/schemas/Time'}
+        rehearsal: {type: boolean}
+        rules:
+          type: object
+          additionalProperties: false
+          required: [event, keys, withdrawn_keys, names, types]
+          properties:
+            event: {type: string, format: uuid}
+            keys: {type: array, description: 'Ed25519, base64.', items: {type: string}}
+            withdrawn_keys: {type: array, description: A code signed by one of these is valid only if its hash is listed., items: {type: string}}
+            names: {type: string, enum: [none, optional, required]}
+            types:
+              type: array
+              description: 'By type number. windows are pairs of Unix milliseconds. If days is true, each window starts as outside.'
+              items: {type: object, additionalProperties: false, required: [name, days, windows], properties: {name: {type: string}, days: {type: boolean}, windows: {type: array, items: {type: array, items: {type: integer}}}}}
+        tickets:
+          type: array
+          description: 'Each row has: ID in hexadecimal, order number, seat, label, type number, void reason, the first 16 bytes of the SHA-256 of the code, and the name encrypted with the code. The last two are base64url.'
+          items: {type: array, items: {type: [string, integer]}}
+        seats:
+          type: array
+          description: 'Each row has: seat, 1 if its latest scan is an entry and 0 otherwise, the time of that scan in Unix milliseconds, and its gate.'
+          items: {type: array, items: {type: [string, integer]}}
+
+    DoorScans:
+      type: object
+      description: 'An online scan has id, and code or ticket. A batch has sent_at and scans; 400 fit into the body limit.'
+      additionalProperties: false
+      properties:
+        event: {type: string, description: 'If it or rehearsal differs from the link, the response is 409 door-mismatch.'}
+        rehearsal: {type: boolean}
+        gate: {type: string, maxLength: 64, description: Required with an API key. A link has its own name.}
+        id: {type: string, format: uuid}
+        code: {type: string}
+        ticket: {type: string, description: 'A ticket ID, with its prefix or as 32 hexadecimal digits.'}
+        direction: {type: string, enum: [in, out]}
+        sent_at: {description: The current time on the clock that timed the scans. The node corrects them by its difference from its own., $ref: '#/components/schemas/Time'}
+        scans:
+          type: array
+          maxItems: 500
+          items: {type: object, additionalProperties: false, required: [id, ticket, at], properties: {id: {type: string, format: uuid}, ticket: {type: string}, direction: {type: string, enum: [in, out]}, at: {$ref: '#/components/schemas/Time'}}}
+
+    DoorScan:
+      type: object
+      additionalProperties: false
+      required: [id, ticket, gate, at, direction]
+      properties:
+        id: {type: string, format: uuid}
+        ticket: {$ref: '#/components/schemas/TicketID'}
+        gate: {type: string}
+        at: {$ref: '#/components/schemas/Time'}
+        direction: {type: string, enum: [in, out]}
+
+    DoorVerdict:
+      type: object
+      additionalProperties: false
+      required: [id, result, colour, direction, rehearsal, at]
+      properties:
+        id: {type: string, format: uuid}
+        result: {type: string, description: Only ok and not-inside are recorded., enum: [ok, again, not-inside, unlisted, short-code, revoked, early, late, wrong-day, no-name, wrong-event, forged, unreadable]}
+        colour: {type: string, enum: [green, amber, red]}
+        direction: {type: string, enum: [in, out]}
+        rehearsal: {type: boolean}
+        at: {$ref: '#/components/schemas/Time'}
+        ticket: {$ref: '#/components/schemas/TicketID'}
+        short: {type: string, description: The order number that is printed on the ticket.}
+        seat: {type: integer}
+        label: {type: string}
+        type: {type: string}
+        holder: {type: string}
+        reentry: {type: boolean}
+        previous: {$ref: '#/components/schemas/DoorScan'}
+        reason: {type: string, description: Why the ticket is void.}
+        valid_from: {$ref: '#/components/schemas/Time'}
+        valid_until: {$ref: '#/components/schemas/Time'}
+
+    DoorConflict:
+      type: object
+      additionalProperties: false
+      required: [kind, scan]
+      properties:
+        kind: {type: string, enum: [double-entry, revoked, wrong-day, early, late, unlisted]}
+        short: {type: string, description: The order number that is printed on the ticket.}
+        seat: {type: integer}
+        label: {type: string}
+        type: {type: string}
+        reason: {type: string, description: Why the ticket is void.}
+        scan: {$ref: '#/components/schemas/DoorScan'}
+        previous: {$ref: '#/components/schemas/DoorScan'}
+
+    DoorUpload:
+      type: object
+      additionalProperties: false
+      required: [rehearsal, stored, conflicts]
+      properties:
+        rehearsal: {type: boolean}
+        stored: {type: integer, description: All scans except those of unlisted tickets.}
+        conflicts: {type: array, items: {$ref: '#/components/schemas/DoorConflict'}}
+
+    DoorUndo:
+      type: object
+      additionalProperties: false
+      required: [id, ticket, seat, inside, rehearsal]
+      properties:
+        id: {type: string, format: uuid}
+        ticket: {$ref: '#/components/schemas/TicketID'}
+        seat: {type: integer}
+        inside: {type: boolean}
+        rehearsal: {type: boolean}
+
+    DoorFoundTicket:
+      type: object
+      additionalProperties: false
+      required: [ticket, short, seat, label, type, name, void, transferred, inside]
+      properties:
+        ticket: {$ref: '#/components/schemas/TicketID'}
+        short: {type: string, description: The order number that is printed on the ticket.}
+        seat: {type: integer}
+        label: {type: string}
+        type: {type: string}
+        name: {type: string}
+        void: {type: string, description: 'Why the ticket is void, or empty.'}
+        transferred: {type: boolean}
+        inside: {type: boolean}
+        last: {$ref: '#/components/schemas/DoorScan'}
+        entry: {type: string, format: uuid, description: The ID of the latest entry.}
+
+    DoorLookup:
+      type: object
+      additionalProperties: false
+      required: [rehearsal, more, tickets]
+      properties:
+        rehearsal: {type: boolean}
+        more: {type: boolean}
+        tickets: {type: array, items: {$ref: '#/components/schemas/DoorFoundTicket'}}
+
+    DoorStatus:
+      type: object
+      additionalProperties: false
+      required: [rehearsal, tickets, admitted, inside, double_entries, conflicts]
+      properties:
+        rehearsal: {type: boolean}
+        tickets: {type: integer, description: Valid tickets.}
+        admitted: {type: integer, description: Seats with an entry.}
+        inside: {type: integer}
+        double_entries: {type: integer}
+        conflicts: {type: array, items: {$ref: '#/components/schemas/DoorConflict'}}
 
     GateVerdict:
       type: object
       additionalProperties: false
       required: [result, colour, text]
       properties:
-        result: {type: string, enum: [ok, again, clock, unreadable, forged, unknown-key, wrong-event, revoked, early, late, no-name]}
+        result: {type: string, enum: [ok, again, clock, unreadable, forged, unknown-key, wrong-event, revoked, early, late, no-name, wrong-day, short-code, not-inside]}
         colour: {type: string, enum: [green, amber, red]}
         text: {type: string, description: What to do.}
         ticket: {$ref: '#/components/schemas/TicketID'}
@@ -4499,6 +4902,8 @@ components:
         - /problems/reference-taken
         - /problems/outcome-conflict
         - /problems/till-entry-rejected
+        - /problems/door-link-invalid
+        - /problems/door-mismatch
         - /problems/upgrade-pending
         - /problems/feed-disabled
         - /problems/key-in-flight
@@ -4564,7 +4969,7 @@ components:
         used: {type: integer, description: 'limit-reached: what the buyer had; missing when it is more than 9998.', minimum: 0}
         reason:
           type: string
-          description: 'account-token, code-refused: what is wrong with it; ticket-refused: why the ticket stays as it is; mail-refused: what is missing; outcome-conflict: repeated or contradicts.'
+          description: 'account-token, code-refused, door-link-invalid: what is wrong with it; ticket-refused: why the ticket stays as it is; mail-refused: what is missing; outcome-conflict: repeated or contradicts.'
           enum:
             [missing, not-configured, malformed, algorithm, unknown-key, signature, expired, not-yet-valid, no-expiry, issuer, audience, subject,
              void, order, no-names, too-late, too-often, document-limit, offer-open, offer-accepted, offer-over, passed-on, checked-in,

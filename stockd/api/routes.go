@@ -19,7 +19,7 @@ type route struct {
 // routes returns the route table. The handlers in Pages and Admin are mounted separately.
 func (s *server) routes() []route {
 	return slices.Concat(s.eventRoutes(), s.holdRoutes(), s.orderRoutes(), s.ticketRoutes(), s.staffRoutes(),
-		s.operatorRoutes())
+		s.doorRoutes(), s.operatorRoutes())
 }
 
 func (s *server) eventRoutes() []route {

@@ -13,6 +13,7 @@ import (
 	"ticketrush/stockd/internal/rest/admin"
 	"ticketrush/stockd/internal/rest/boxoffice"
 	"ticketrush/stockd/internal/rest/buyers"
+	"ticketrush/stockd/internal/rest/door"
 	"ticketrush/stockd/internal/rest/events"
 	"ticketrush/stockd/internal/rest/feed"
 	restfinance "ticketrush/stockd/internal/rest/finance"
@@ -30,6 +31,7 @@ type server struct {
 	admin     *admin.Server
 	boxoffice *boxoffice.Server
 	buyers    *buyers.Server
+	door      *door.Server
 	events    *events.Server
 	feed      *feed.Server
 	finance   *restfinance.Server
@@ -103,6 +105,7 @@ func (s *server) addResources(cfg Config) {
 	s.boxoffice = boxoffice.New(s.Shared, boxoffice.Config{Node: cfg.Node, Orders: cfg.Orders, Contacts: cfg.Contacts,
 		Placer: s.holds.Placer()})
 	s.buyers = buyers.New(s.Shared, cfg.Contacts)
+	s.door = door.New(s.Shared, door.Config{Door: cfg.Door, Orders: cfg.Orders, Contacts: cfg.Contacts})
 	s.feed = feed.New(s.Shared, cfg.Feed)
 	s.finance = restfinance.New(s.Shared, cfg.Finance)
 }
@@ -118,7 +121,7 @@ func newShared(cfg Config) *rest.Shared {
 }
 
 func newTickets(shared *rest.Shared, cfg Config) *tickets.Server {
-	return tickets.New(shared, tickets.Config{Node: cfg.Node, Orders: cfg.Orders, Contacts: cfg.Contacts,
+	return tickets.New(shared, tickets.Config{Node: cfg.Node, Orders: cfg.Orders, Contacts: cfg.Contacts, Door: cfg.Door,
 		MailFrom: cfg.MailFrom})
 }
 

@@ -57,6 +57,7 @@ func run(ctx context.Context, c config.Config, s config.Secrets, log *slog.Logge
 		Access:         n.Ledger(),
 		Sellers:        seller.NewStore(n.Ledger().Queries, n.Now),
 		Contacts:       orders.service.Contacts(),
+		Door:           orders.service.Door(),
 		RefundWindow:   orders.refundWindow,
 		KeepAccess:     time.Duration(c.KeepAccess),
 		ReadsPerSecond: c.ReadsPerSecond, WritesPerSecond: c.WritesPerSecond, StreamsMax: c.StreamsMax,

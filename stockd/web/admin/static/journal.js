@@ -16,6 +16,8 @@ const deeds = {
   'order.link': 'Made a link to an order', 'order.open': 'Began an order', 'hold.create': 'Took places for a sale',
   'hold.release': 'Put places back', 'payment.start': 'Began a payment',
   'order.billing': 'Set billing details',
+  'door.link': 'Created a door link', 'door.revoke': 'Revoked a door link', 'door.links': 'Listed door links',
+  'door.undo': 'Undid a scan', 'door.lookup': 'Looked up tickets at the door',
   'order.search': 'Looked up orders', 'order.address': 'Corrected an address', 'order.mail': 'Sent tickets again',
   'ticket.read': 'Read tickets', 'ticket.print': 'Printed tickets', 'ticket.name': 'Changed the name on a ticket',
   'ticket.offer': 'Offered a ticket', 'ticket.offer.cancel': 'Withdrew the offer of a ticket',
