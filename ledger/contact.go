@@ -11,6 +11,7 @@ import (
 	"github.com/google/uuid"
 
 	"ticketrush/ledger/db"
+	"ticketrush/stockd/order/steps"
 )
 
 // Contact holds the encrypted contact details of an order's buyer, with keyed hashes of the name's words for search.
@@ -19,6 +20,7 @@ type Contact struct {
 	Sealed    []byte
 	Addressed bool
 	Words     []int64
+	Consent   steps.Consent
 }
 
 // wordsLiteral returns Words as an array literal, because Postgres does not support ragged arrays.
@@ -28,12 +30,13 @@ func (c *Contact) wordsLiteral() string {
 
 // ContactsInsert stores contacts in one commit. It skips erased orders, and orders that have or had a contact.
 func (l *DB) ContactsInsert(ctx context.Context, contacts []Contact) error {
-	n := len(contacts)
-	orders, sealed, addressed, words := make([]uuid.UUID, n), make([][]byte, n), make([]bool, n), make([]string, n)
-	for i, c := range contacts {
-		orders[i], sealed[i], addressed[i], words[i] = c.Order, c.Sealed, c.Addressed, c.wordsLiteral()
+	var p db.ContactsInsertParams
+	for _, c := range contacts {
+		p.Orders, p.Sealed = append(p.Orders, c.Order), append(p.Sealed, c.Sealed)
+		p.Addressed, p.Words = append(p.Addressed, c.Addressed), append(p.Words, c.wordsLiteral())
+		p.Consents, p.ConsentsMs = append(p.Consents, c.Consent.Version), append(p.ConsentsMs, c.Consent.At.UnixMilli())
 	}
-	return l.Queries.ContactsInsert(ctx, orders, sealed, addressed, words)
+	return l.Queries.ContactsInsert(ctx, p)
 }
 
 // ContactChange sets the buyer pseudonym of an order, and replaces its contact details with the result of the change

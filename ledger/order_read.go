@@ -39,6 +39,7 @@ func (l *DB) OrderRead(ctx context.Context, id uuid.UUID, withTickets bool) (Ord
 		Attempt: r.Attempt, Buyer: r.BuyerRef, Total: r.Total, Currency: r.Currency, HoldUntil: r.Deadline,
 		PayingUntil: r.PayingUntil.Time, CreatedAt: r.CreatedAt, HoldMaxUntil: r.MaxExpiresAt, UpdatedAt: r.UpdatedAt,
 		Reference: r.Reference, Metadata: r.Metadata.RawMessage,
+		Consent: steps.Consent{Version: r.ConsentVersion.Int32, At: r.ConsentAt.Time},
 	}}
 	err = json.Unmarshal(r.Lines, &o.Lines)
 	if string(r.Payments) != "[]" {

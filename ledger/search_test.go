@@ -36,7 +36,7 @@ func TestSearchReadsByKey(t *testing.T) {
 			{db.SearchName, "{-1,7}", "{1}", "51"}, {db.SearchName, "{-1}", "{1}", "51"}, {db.SearchInvoice, "a", "7"},
 			{db.SearchPayment, "pi_7", "{1}", "51"}, {db.SearchSeats, "{1}", "{7}", "51"},
 			{db.OrdersFound, "{" + id + "}", "{1}", "51"}, {db.ContactGet, id},
-			{db.ContactsInsert, "{" + id + "}", "{x}", "{t}", `{"{}"}`},
+			{db.ContactsInsert, "{" + id + "}", "{x}", "{t}", `{"{}"}`, "{1}", "{0}"},
 			{db.ContactsExpire, "2000-01-01", "500"}, {db.ContactsReview, "2000-01-01", "500"},
 		} {
 			args := ""

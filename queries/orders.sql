@@ -6,7 +6,7 @@
 -- name: OrdersRead :many
 SELECT w.n::int AS n, o.event, o.hold, o.state, o.ver, o.attempt, o.buyer_ref, o.total, o.currency, o.paying_until,
     o.created_at, o.updated_at, h.segment, h.part, h.deadline, h.max_expires_at,
-    coalesce(o.reference, '')::text AS reference, o.metadata,
+    coalesce(o.reference, '')::text AS reference, o.metadata, c.consent_version, c.consent_at,
     (o.state = ledger.order_state('paying') AND EXISTS (SELECT 1 FROM ledger.late_payments x
         WHERE x.order_id = w.id AND x.attempt = o.attempt OFFSET 0))::boolean AS late,
     json_strip_nulls(array_to_json(ARRAY(SELECT r FROM (
@@ -32,7 +32,9 @@ SELECT w.n::int AS n, o.event, o.hold, o.state, o.ver, o.attempt, o.buyer_ref, o
        LATERAL (SELECT x.event, x.hold, x.state, x.ver, x.attempt, x.buyer_ref, x.total, x.currency, x.paying_until,
            x.created_at, x.updated_at, x.reference, x.metadata FROM ledger.orders x WHERE x.id = w.id OFFSET 0) o,
        LATERAL (SELECT x.segment, x.part, x.deadline, x.max_expires_at FROM ledger.holds x
-           WHERE x.id = o.hold OFFSET 0) h;
+           WHERE x.id = o.hold OFFSET 0) h
+  LEFT JOIN LATERAL (SELECT x.consent_version, x.consent_at FROM ledger.contacts x
+      WHERE x.order_id = w.id OFFSET 0) c ON true;
 
 -- Returns the orders among ids that no longer wait for a payment or for their tickets, or that offer other seats.
 -- name: OrdersSettled :many

@@ -3,6 +3,7 @@ package waitpage
 import (
 	"bytes"
 	"encoding/json"
+	"strconv"
 	"strings"
 	"time"
 
@@ -19,6 +20,7 @@ type Settings struct {
 type Document struct {
 	Files       []string  // paths of style sheets, scripts and images
 	Event, Room string    // data attributes of a shop page
+	Consent     int       // the seller's version in the checkout's checkbox; 0 if it asks for no consent
 	Waiting     *Settings // nil unless this is the waiting page
 }
 
@@ -34,7 +36,7 @@ func ParseDocument(body []byte) (d Document) {
 		}
 		name, more := z.TagName()
 		tag := string(name)
-		if tag != "link" && tag != "script" && tag != "img" && tag != "body" {
+		if tag != "link" && tag != "script" && tag != "img" && tag != "body" && tag != "input" {
 			continue
 		}
 		attributes := map[string]string{}
@@ -47,6 +49,10 @@ func ParseDocument(body []byte) (d Document) {
 		switch {
 		case tag == "body":
 			d.Event, d.Room = attributes["data-event"], attributes["data-room"]
+		case attributes["name"] == "consent":
+			if _, disabled := attributes["disabled"]; !disabled {
+				d.Consent, _ = strconv.Atoi(attributes["value"])
+			}
 		case attributes["id"] == "wr-room":
 			z.Next()
 			d.Waiting = new(Settings)

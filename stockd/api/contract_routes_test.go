@@ -50,7 +50,7 @@ func TestContractHasNoDanglingReferences(t *testing.T) {
 
 // mounted lists the operations that Config.Pages and Config.Admin serve, which are not in the route table.
 var mounted = []string{"GET /sandbox/pay/{payment}", "POST /sandbox/pay/{payment}", "GET /admin", "GET /admin/finance",
-	"GET /admin/keys", "GET /admin/events", "GET /admin/counter", "GET /admin/orders"}
+	"GET /admin/keys", "GET /admin/seller", "GET /admin/events", "GET /admin/counter", "GET /admin/orders"}
 
 func TestOnlyDocumentedDryRunsReachAHandler(t *testing.T) {
 	t.Parallel()

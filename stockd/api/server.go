@@ -19,6 +19,7 @@ import (
 	restfinance "ticketrush/stockd/internal/rest/finance"
 	"ticketrush/stockd/internal/rest/holds"
 	"ticketrush/stockd/internal/rest/orders"
+	"ticketrush/stockd/internal/rest/sellers"
 	"ticketrush/stockd/internal/rest/tickets"
 	"ticketrush/stockd/mail"
 )
@@ -37,6 +38,7 @@ type server struct {
 	finance   *restfinance.Server
 	holds     *holds.Server
 	orders    *orders.Server
+	sellers   *sellers.Server
 	tickets   *tickets.Server
 
 	// These fields are copied from Config.
@@ -106,6 +108,7 @@ func (s *server) addResources(cfg Config) {
 		Placer: s.holds.Placer()})
 	s.buyers = buyers.New(s.Shared, cfg.Contacts)
 	s.door = door.New(s.Shared, door.Config{Door: cfg.Door, Orders: cfg.Orders, Contacts: cfg.Contacts})
+	s.sellers = sellers.New(s.Shared)
 	s.feed = feed.New(s.Shared, cfg.Feed)
 	s.finance = restfinance.New(s.Shared, cfg.Finance)
 }

@@ -9,6 +9,7 @@ import (
 
 	"ticketrush/internal/batch"
 	"ticketrush/ledger"
+	"ticketrush/stockd/order/steps"
 	"ticketrush/stockd/stock"
 )
 
@@ -62,9 +63,16 @@ func (b *Book) Open(order uuid.UUID, sealed []byte) (Contact, error) {
 
 // Put stores the contact of an existing order, unless it already has one, and returns after the commit. Concurrent
 // calls are batched. A contact with neither address nor name is not stored.
-func (b *Book) Put(ctx context.Context, order uuid.UUID, c Contact) (err error) {
-	if c.Email != "" || c.Name != "" {
-		_, err = b.puts.Do(ctx, b.seal(order, c))
+func (b *Book) Put(ctx context.Context, order uuid.UUID, c Contact) error {
+	return b.PutWithConsent(ctx, order, c, steps.Consent{})
+}
+
+// PutWithConsent is like Put, and stores the buyer's consent in the same row. Erasing the contact keeps the consent.
+func (b *Book) PutWithConsent(ctx context.Context, order uuid.UUID, c Contact, consent steps.Consent) (err error) {
+	if c.Email != "" || c.Name != "" || consent.Version > 0 {
+		row := b.seal(order, c)
+		row.Consent = consent
+		_, err = b.puts.Do(ctx, row)
 	}
 	return err
 }

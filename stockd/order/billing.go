@@ -27,7 +27,7 @@ func (s *Service) storeBuyer(ctx context.Context, id uuid.UUID, r *OpenRequest) 
 			return err
 		}
 	}
-	return s.contacts.Put(ctx, id, r.contact())
+	return s.contacts.PutWithConsent(ctx, id, r.contact(), r.Consent)
 }
 
 // SetBilling sets or replaces the billing details of an existing order. Once the invoice is issued, it returns

@@ -50,6 +50,7 @@ func (l externalLedger) ExternalOpen(ctx context.Context, o *steps.Order, req *E
 		Until: o.PayingUntil, Lines: append([]stock.OrderLine{}, l.opening.Lines...)})
 	if err == nil && opened.Code <= steps.OpenHasOrder && opened.Order == o.ID {
 		err = l.storeBuyer(ctx, o.ID, &l.opening.OpenRequest)
+		o.Consent = l.opening.Consent
 	}
 	return opened, err
 }

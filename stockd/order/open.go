@@ -27,6 +27,7 @@ type OpenRequest struct {
 	Language    string
 	ClientIP    string
 	Billing     *contact.Billing // the invoice's recipient, or nil
+	Consent     steps.Consent    // zero if the buyer gave none
 	// Brief lets Open return a new order without reading it from the ledger. Its lines then have no label or category, and
 	// its creation time is not set.
 	Brief bool
@@ -67,6 +68,9 @@ func (s *Service) Open(ctx context.Context, r OpenRequest) (ledger.Order, stock.
 	o, answer, err := s.open(ctx, r)
 	if err == nil && o.ID != uuid.Nil {
 		err = s.storeBuyer(ctx, o.ID, &r)
+	}
+	if answer.Code == stock.CodeOK { // the order was read before its consent was stored
+		o.Consent = r.Consent
 	}
 	return o, answer, err
 }

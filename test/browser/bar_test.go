@@ -142,7 +142,7 @@ func testAllLanguages(f *fan, shop demoInfo) {
 		if (url.endsWith('/order')) sessionStorage.order = options.body;
 		return real(url, options); }; null }`)
 	f.do("pay", click("#picked-hold"), visible("#held"), typeText(`[name="name"]`, "Noor"),
-		typeText(`[name="email"]`, "noor@example.org"), click("#pay"), visible("button.pay"))
+		typeText(`[name="email"]`, "noor@example.org"), clickPay(), visible("button.pay"))
 	if order := eval[string](f, `sessionStorage.order`); !strings.Contains(order, `"language":"ar"`) {
 		f.t.Errorf("the order is %s", order)
 	}

@@ -77,7 +77,7 @@ func (f *fan) buyInLanguage(lang string, shop demoInfo) {
 	f.checkTranslated(lang, "the map")
 	f.do("take seats", click("#find"), visible("#held"))
 	f.checkTranslated(lang, "the hold")
-	f.do("go to the bank", typeText(`[name="name"]`, "ADA"), typeText(`[name="email"]`, "ada@example.org"), click("#pay"),
+	f.do("go to the bank", typeText(`[name="name"]`, "ADA"), typeText(`[name="email"]`, "ada@example.org"), clickPay(),
 		visible("button.pay"))
 	f.checkTranslated(lang, "the bank")
 	f.do("be declined", click(`button[value="decline"]`), visible("#lead.bad"))

@@ -26,7 +26,7 @@ func (f *fan) cancelWithoutJavaScript() {
 	f.do("take a child along", typeText(`[value="child"] + label input`, "1"), click(`form[action="/buy/seats"] .primary`))
 	f.expectText(".plain ul", "child")
 	f.do("be declined", typeText(`[name="name"]`, "Cleo"), typeText(`[name="email"]`, "cleo@example.org"),
-		click("form .primary"), visible("main a.primary"), click("main a.primary"), visible("button.pay"),
+		acceptTerms(), click("form .primary"), visible("main a.primary"), click("main a.primary"), visible("button.pay"),
 		click(`button[value="decline"]`))
 	f.expectText("h1", "The bank declined the payment")
 	f.auditShopPage("declined without JavaScript")
@@ -46,7 +46,7 @@ func (f *fan) buyWithoutJavaScript() {
 	f.expectText("h1", "Held for you")
 	f.auditShopPage("seats are held without JavaScript")
 	f.do("go to the bank", typeText(`[name="name"]`, "Cleo"), typeText(`[name="email"]`, "cleo@example.org"),
-		click("form .primary"),
+		acceptTerms(), click("form .primary"),
 		visible("main a.primary"), click("main a.primary"), visible("button.pay"), click(`button[value="success"]`))
 	f.expectText("h1", "Thank you")
 	f.auditShopPage("paid without JavaScript")

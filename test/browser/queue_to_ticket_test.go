@@ -37,7 +37,7 @@ func TestQueueToTicket(t *testing.T) {
 	ada.holdChosenSeats()
 
 	ada.do("order", typeText(`[name="name"]`, "Ada Lovelace"), typeText(`[name="email"]`, "ada@example.org"),
-		click("#pay"))
+		clickPay())
 	ada.do("pay in the sandbox", visible("button.pay"), click("button.pay"))
 	ada.until("see two tickets with codes",
 		`[...document.querySelectorAll('.ticket img')].filter((i) => i.naturalWidth > 0).length === 2`)

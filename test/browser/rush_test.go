@@ -99,7 +99,7 @@ func TestRushFanSendsTheRequestsOfABrowser(t *testing.T) {
 
 func (f *fan) submitOrder() {
 	f.t.Helper()
-	f.do("go to the bank", typeText(`[name="name"]`, "Ada"), typeText(`[name="email"]`, "ada@example.org"), click("#pay"),
+	f.do("go to the bank", typeText(`[name="name"]`, "Ada"), typeText(`[name="email"]`, "ada@example.org"), clickPay(),
 		visible("button.pay"))
 }
 

@@ -108,10 +108,10 @@ func (b *slotBuyer) order() {
 	name, email := typeText(`[name="name"]`, "Ada"), typeText(`[name="email"]`, "ada@example.org")
 	if b.scriptless {
 		b.do("order", click(`form[action="/buy/seats"] .primary`), visible(".plain li"), name, email,
-			click("form .primary"), click("main a.primary"))
+			acceptTerms(), click("form .primary"), click("main a.primary"))
 		return
 	}
-	b.do("order", click("#find"), visible("#held"), name, email, click("#pay"))
+	b.do("order", click("#find"), visible("#held"), name, email, clickPay())
 }
 
 func (b *slotBuyer) buyAgain() {

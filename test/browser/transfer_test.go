@@ -81,7 +81,7 @@ func (f *fan) buy(demo demoInfo, quantity int) string {
 	}
 	f.do("take the best", click("#find"), visible("#held"))
 	f.checkTokensPrivate("a hold")
-	f.do("pay", typeText(`[name="name"]`, "Ada Lovelace"), typeText(`[name="email"]`, "ada@example.org"), click("#pay"),
+	f.do("pay", typeText(`[name="name"]`, "Ada Lovelace"), typeText(`[name="email"]`, "ada@example.org"), clickPay(),
 		visible("button.pay"), click(`button[value="success"]`))
 	f.until("see the tickets", fmt.Sprintf(
 		`[...document.querySelectorAll('.ticket img')].filter((i) => i.naturalWidth > 0).length === %d`, quantity))

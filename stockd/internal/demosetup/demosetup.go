@@ -47,6 +47,9 @@ func FindCaddyfile(named string, others ...string) string {
 // PutArenaOnSale imports the sample arena and creates the demo's event through the API.
 func PutArenaOnSale(ctx context.Context, place demo.SetupTarget) error {
 	api := shop.New(shop.Options{URL: place.API, Key: place.APIKey})
+	if err := addSeller(ctx, api); err != nil {
+		return err
+	}
 	chart, err := api.ImportChart(ctx, charts.Arena, nil)
 	if err != nil {
 		return err

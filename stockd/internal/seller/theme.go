@@ -35,7 +35,7 @@ var (
 )
 
 // fillContrastMin keeps a button's outline visible. Its label, not its outline, must meet contrastMin.
-const fillContrastMin = 1.2
+const fillContrastMin = 1.1
 
 // NewTheme derives readable tones from a colour, and reports whether the colour is valid.
 func NewTheme(colour string) (Theme, bool) {
@@ -50,7 +50,7 @@ func NewTheme(colour string) (Theme, bool) {
 func newTones(c, surface, ink rgb) Tones {
 	accent := c.mixUntil(ink, func(m rgb) bool { return contrast(m, surface) >= contrastMin })
 	fill := c
-	if contrast(c, surface) < fillContrastMin || ink == white && c.luminance() < surface.luminance() {
+	if contrast(surface, ink)/contrast(c, ink) < fillContrastMin { // c is near the surface, or beyond it
 		fill = accent
 	}
 	fill = fill.mixUntil(ink, func(m rgb) bool { return contrast(m, m.textColour()) >= contrastMin })

@@ -34,6 +34,14 @@ type Order struct {
 
 	Reference string          // the shop's own identifier
 	Metadata  json.RawMessage // the shop's data: an object of strings, or nil
+
+	Consent Consent
+}
+
+// Consent records that a buyer accepted the seller's terms. It is zero if the buyer gave none.
+type Consent struct {
+	Version int32 // of the seller's profile
+	At      time.Time
 }
 
 // Line is one seat of an order, with its price and display label.

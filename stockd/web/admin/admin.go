@@ -23,7 +23,7 @@ var contentTypes = map[string]string{".html": "text/html; charset=utf-8", ".css"
 // pages lists the routes of the single-page admin app. They all serve the same HTML document, so that one sign-in
 // covers them all. The document's script selects the view by path.
 var pages = []string{"/admin", "/admin/{$}", "/admin/events", "/admin/counter", "/admin/finance", "/admin/keys",
-	"/admin/orders"}
+	"/admin/seller", "/admin/orders"}
 
 // Handler serves the admin pages at and below /admin, and their assets under /admin/assets/, for GET and HEAD. Mount it
 // at both /admin and /admin/. The API handles the more specific routes: GET /admin/status and those below

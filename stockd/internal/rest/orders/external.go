@@ -74,6 +74,9 @@ func (s *Server) PayHold(w http.ResponseWriter, r *http.Request) error {
 	if open.OpenRequest, err = s.openRequest(r, ev, view, details, "hold.pay", &body); err != nil {
 		return err
 	}
+	if open.Consent, err = s.checkConsent(r, ev, &view, details.Consent, "/order/consent"); err != nil {
+		return err
+	}
 	o, replay, err := s.OwnShop.PayHoldExternally(r.Context(), &open, payment.request(view.ID, open.Request))
 	if err != nil {
 		return externalProblem(err, &o)

@@ -20,6 +20,7 @@ type OrderBody struct {
 		Language *string      `json:"language,omitempty"`
 		Billing  *BillingBody `json:"billing,omitempty"`
 	} `json:"buyer,omitempty"`
+	Consent   *ConsentBody      `json:"consent,omitempty"`
 	Reference *string           `json:"reference,omitempty"`
 	Metadata  map[string]string `json:"metadata,omitempty"`
 }
@@ -70,6 +71,14 @@ func (s *Server) readOpenRequest(w http.ResponseWriter, r *http.Request, key *re
 		return open, problem.Validation(f...)
 	}
 	if open, err = s.openRequest(r, ev, view, &body, "order.open", &body); err != nil {
+		return open, err
+	}
+	if body.Consent == nil {
+		err = s.allowWithoutConsent(r, key, ev, &view)
+	} else {
+		open.Consent, err = s.checkConsent(r, ev, &view, body.Consent, "/consent")
+	}
+	if err != nil {
 		return open, err
 	}
 	_, hasKey := rest.BearerToken(r)

@@ -48,6 +48,7 @@ type OrderDoc struct {
 	RefundsUntil  string         `json:"refunds_until,omitempty"`
 	Offer         *seatOfferDoc  `json:"offer,omitempty"`
 	Mail          *mailDoc       `json:"mail,omitempty"`
+	Consent       *ConsentDoc    `json:"consent,omitempty"`
 	order.Annotations
 }
 
@@ -94,6 +95,7 @@ func (s *Server) orderDocWithoutOffer(ctx context.Context, ev *rest.Event, o *le
 		Event: rest.PrefixEvent + ev.ID.String(), Hold: rest.PrefixHold + o.Hold.String(),
 		State: state.String(), Version: o.Ver, Attempt: o.Attempt, Total: o.Total, Currency: o.Currency,
 		Lines: make([]rest.ItemDoc, 0, len(o.Lines)), Payments: make([]paymentDoc, 0, len(o.Payments)),
+		Consent: consentOf(o),
 	}
 	refunds, err := s.refundsOf(ctx, o)
 	if err != nil {

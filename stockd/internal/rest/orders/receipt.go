@@ -77,12 +77,18 @@ type receipt struct {
 	invoices  []ledger.Invoice
 	recipient RecipientDoc
 	taxes     []order.LineTax
+	seller    string // the name in the seller's profile
 }
 
 func (s *Server) receipt(r *http.Request) (c receipt, err error) {
 	if c.Order, c.ev, _, err = s.Order(r, rest.ScopeSupport); err != nil {
 		return c, err
 	}
+	profile, err := s.Sellers.Lookup(r.Context(), c.ev.Organiser)
+	if err != nil {
+		return c, err
+	}
+	c.seller = profile.Name
 	if c.refunds, err = s.refundsOf(r.Context(), c.Order); err != nil {
 		return c, err
 	}
@@ -254,6 +260,9 @@ func (o receipt) paper(p rest.PrintOptions, titles map[string]string, single *le
 		doc.Documents = append(doc.Documents, one)
 	}
 	doc.Net, doc.Tax = amount(net), amount(tax)
+	if single == nil { // a profile can change, but an issued document must not
+		doc.Seller = cmp.Or(doc.Seller, o.seller)
+	}
 	if single != nil {
 		doc.Single, doc.Total, doc.Paid = true, amount(net+tax), ""
 	} else if credited > 0 {

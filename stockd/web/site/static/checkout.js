@@ -1,6 +1,8 @@
 // From a hold to a payment: the order fixes the prices, the payment fixes the seats, then the provider's page takes
 // over.
 import {get, newKey, post} from './api.js';
+import {$} from './dom.js';
+import {showSeller} from './seller.js';
 import {language} from './text.js';
 
 const orderKeys = new Map(); // hold → idempotency key of its order, for repeated clicks
@@ -8,13 +10,20 @@ const orderKeys = new Map(); // hold → idempotency key of its order, for repea
 /** Opens the order of a hold. Repeated calls return the same order. */
 export async function openOrder(hold, buyer) {
   if (!orderKeys.has(hold.id)) orderKeys.set(hold.id, newKey());
+  const box = $('consent').querySelector('input');
+  const consent = box.checked ? {version: Number(box.value)} : undefined;
   try {
-    const {body} = await post(`/v1/holds/${hold.id}/order`, {buyer: {...buyer, language}},
+    const {body} = await post(`/v1/holds/${hold.id}/order`, {buyer: {...buyer, language}, consent},
       {key: orderKeys.get(hold.id)});
     return body;
   } catch (e) {
     // The same key with other buyer details needs a new one.
     if (e.kind === 'key-reused') orderKeys.delete(hold.id);
+    if (e.kind === 'consent-required') {
+      box.checked = false;
+      // If the new terms do not load, the next attempt is rejected too, and loads them again.
+      await showSeller(e.body.version).catch(() => {});
+    }
     throw e;
   }
 }

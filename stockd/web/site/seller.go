@@ -1,0 +1,130 @@
+package site
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"net/url"
+	"strconv"
+	"strings"
+	"time"
+
+	"ticketrush/stockd/internal/seller"
+)
+
+// sellerDoc is an event's seller as the API returns it. Its version is 0 if the event has none.
+type sellerDoc struct {
+	Version                            int
+	CreatedAt                          time.Time `json:"created_at"`
+	Name, Address, Email, Colour, Logo string
+	Terms, Privacy, Imprint            legalSource
+}
+
+// legalSource locates a legal page: on the seller's site, or as text in the API.
+type legalSource struct{ URL, Path string }
+
+// HasTerms reports whether the checkout must ask for consent.
+func (d sellerDoc) HasTerms() bool { return d.Terms != legalSource{} }
+
+// ThemePath returns the path of the style sheet with the seller's colour, or "" if there is none.
+func (d sellerDoc) ThemePath() string {
+	if d.Colour == "" {
+		return ""
+	}
+	return "/assets/theme/" + strings.TrimPrefix(d.Colour, "#")
+}
+
+// legalPage is one of the seller's legal pages.
+type legalPage struct {
+	Name, Title string // its name in paths, and the translation key of its title
+	source      legalSource
+	Href        string // empty if the seller does not have the page
+}
+
+func (d sellerDoc) legalPages() []legalPage {
+	return []legalPage{{Name: "terms", Title: "seller.terms", source: d.Terms},
+		{Name: "privacy", Title: "seller.privacy", source: d.Privacy},
+		{Name: "imprint", Title: "seller.imprint", source: d.Imprint}}
+}
+
+// LegalPages returns the links to the legal pages. They name the version, so that a buyer reads the text that the
+// checkout asks to accept. static/seller.js has the same rules.
+func (v view) LegalPages() []legalPage {
+	pages := v.About.Seller.legalPages()
+	for i, p := range pages {
+		switch {
+		case p.source.Path == "":
+			pages[i].Href = p.source.URL
+		case v.Preview != "": // only the API serves the pages of a draft
+			pages[i].Href = p.source.Path
+		default:
+			pages[i].Href = fmt.Sprintf("/legal/%s?event=%s&version=%d", p.Name, url.QueryEscape(v.Event),
+				v.About.Seller.Version)
+		}
+	}
+	return pages
+}
+
+// fetchSeller loads the seller of an event. The query is empty, or "?preview=…". After a failure it returns the
+// previous result, so that the checkout keeps asking for consent.
+func (s *shop) fetchSeller(ctx context.Context, name, query string) (d sellerDoc) {
+	if err := s.getJSON(ctx, "/v1/events/"+name+"/seller"+query, &d); err != nil {
+		d, _ = s.sellers.Get(name)
+	} else if query == "" {
+		s.sellers.Add(name, d)
+	}
+	return d
+}
+
+// fetchSellerVersion loads one version of an event's seller.
+func (s *shop) fetchSellerVersion(ctx context.Context, name string, version int) (d sellerDoc, err error) {
+	err = s.getJSON(ctx, "/v1/events/"+name+"/seller?version="+strconv.Itoa(version), &d)
+	return d, err
+}
+
+// addConsent adds the consent of the buyer's form to the body of an order. It returns the API's problem for a missing
+// consent if the seller has terms, even if the API would not require it.
+func addConsent(r *http.Request, d sellerDoc, body map[string]any) *problemDoc {
+	if version, err := strconv.Atoi(r.PostFormValue("consent")); err == nil {
+		body["consent"] = map[string]int{"version": version}
+	} else if d.HasTerms() {
+		return &problemDoc{Type: consentRequired, Reason: "missing", Version: d.Version}
+	}
+	return nil
+}
+
+const consentRequired = "/problems/consent-required"
+
+// newerSeller returns a version of the seller if it is newer than the view's and can be loaded, and otherwise nil.
+func (s *shop) newerSeller(r *http.Request, v view, version int) *sellerDoc {
+	if version <= v.About.Seller.Version {
+		return nil
+	}
+	ctx, cancel := withEventTimeout(r.Context())
+	defer cancel()
+	d, err := s.fetchSellerVersion(ctx, v.Event, version)
+	if err != nil {
+		return nil
+	}
+	return &d
+}
+
+// themeCSS sets the tones of a light and a dark page. The front page's hero is dark in both.
+const themeCSS = `:root{--accent:%[1]s;--accent-ink:%[1]s;--on-accent:%[2]s;--fill:%[3]s;--on-fill:%[4]s}` +
+	`@media(prefers-color-scheme:dark){:root{--accent:%[5]s;--accent-ink:%[5]s;--on-accent:%[6]s}` +
+	`:root{--fill:%[7]s;--on-fill:%[8]s}}.hero{--brand:%[7]s;--fill:%[7]s;--on-fill:%[8]s}` +
+	`.primary,body .hero .primary{background:var(--fill);color:var(--on-fill)}`
+
+// serveTheme serves the style sheet for a colour. The content security policy forbids inline styles.
+func serveTheme(w http.ResponseWriter, r *http.Request) {
+	theme, ok := seller.NewTheme("#" + r.PathValue("colour"))
+	if !ok {
+		http.NotFound(w, r)
+		return
+	}
+	setPolicies(w.Header(), "public, max-age=86400")
+	w.Header().Set("Content-Type", contentTypes[".css"])
+	light, dark := theme.Light, theme.Dark
+	fmt.Fprintf(w, themeCSS, light.Accent, light.OnAccent, light.Fill, light.OnFill, dark.Accent, dark.OnAccent,
+		dark.Fill, dark.OnFill)
+}
