@@ -26,6 +26,8 @@ var layers = map[string]layer{
 	"stockd/web/admin":        core, // static files, which the edge's live page shares
 	"test/freeport":           core,
 
+	"stockd/internal/seller": checkout,
+
 	"stockd/contact": checkout,
 	"stockd/order":   checkout,
 	"stockd/payment": checkout,

@@ -62,6 +62,7 @@ var apiProblemMeanings = map[string]string{
 	"key-in-flight":          "A request with the same idempotency key is still in flight.",
 	"limit-reached":          "The hold would exceed a purchase limit. See `dimension`, `limit` and `used`.",
 	"invoice-issued":         "The order's invoice is issued, so its billing details cannot change.",
+	"consent-required":       "The order lacks consent to the seller's current terms. See `reason` and `version`.",
 	"mail-refused":           "No mail can be sent. `reason` has the cause.",
 	"till-entry-rejected":    "The amount exceeds the takings or the debt, or the entry cannot be reversed.",
 	"outcome-conflict":       "The outcome was reported before, or contradicts the payment's state. See `reason`.",

@@ -44,24 +44,40 @@ func (q *Queries) ContactReplace(ctx context.Context, sealed []byte, words strin
 
 const ContactsInsert = `-- name: ContactsInsert :exec
 
-INSERT INTO ledger.contacts(order_id, event, sealed, addressed, words, opened_at)
-SELECT c.id, o.event, c.sealed, c.addressed, nullif(c.words, '{}')::bigint[], o.created_at
+INSERT INTO ledger.contacts(order_id, event, sealed, addressed, words, opened_at, consent_version, consent_at)
+SELECT c.id, o.event, CASE WHEN o.named THEN c.sealed END, o.named AND c.addressed,
+       CASE WHEN o.named THEN nullif(c.words, '{}')::bigint[] END, CASE WHEN o.named THEN o.created_at END,
+       nullif(c.consent, 0),
+       CASE WHEN c.consent > 0 THEN 'epoch'::timestamptz + c.consent_ms * interval '1 millisecond' END
   FROM (SELECT unnest($1::uuid[]) AS id, unnest($2::bytea[]) AS sealed,
-               unnest($3::boolean[]) AS addressed, unnest($4::text[]) AS words) c,
-       LATERAL (SELECT x.event, x.created_at, x.buyer_ref FROM ledger.orders x WHERE x.id = c.id OFFSET 0) o
- WHERE o.buyer_ref <> '' ORDER BY c.id
+               unnest($3::boolean[]) AS addressed, unnest($4::text[]) AS words,
+               unnest($5::int[]) AS consent, unnest($6::bigint[]) AS consent_ms) c,
+       LATERAL (SELECT x.event, x.created_at, x.buyer_ref <> '' AS named FROM ledger.orders x
+           WHERE x.id = c.id OFFSET 0) o
+ WHERE o.named OR c.consent > 0 ORDER BY c.id
 ON CONFLICT DO NOTHING
 `
 
+type ContactsInsertParams struct {
+	Orders     []uuid.UUID
+	Sealed     [][]byte
+	Addressed  []bool
+	Words      []string
+	Consents   []int32
+	ConsentsMs []int64
+}
+
 // Contact details of buyers. OFFSET 0 forces a lookup by key.
-// Skips orders that have a contact, and erased orders, which have no pseudonym. Each entry of words is an array
-// literal.
-func (q *Queries) ContactsInsert(ctx context.Context, orders []uuid.UUID, sealed [][]byte, addressed []bool, words []string) error {
+// Skips orders that have a contact. Of an erased or anonymous order, which has no pseudonym, it stores only a consent.
+// Each entry of words is an array literal. A consent of 0 means none; its time is in Unix milliseconds.
+func (q *Queries) ContactsInsert(ctx context.Context, arg ContactsInsertParams) error {
 	_, err := q.db.ExecContext(ctx, ContactsInsert,
-		pq.Array(orders),
-		pq.Array(sealed),
-		pq.Array(addressed),
-		pq.Array(words),
+		pq.Array(arg.Orders),
+		pq.Array(arg.Sealed),
+		pq.Array(arg.Addressed),
+		pq.Array(arg.Words),
+		pq.Array(arg.Consents),
+		pq.Array(arg.ConsentsMs),
 	)
 	return err
 }

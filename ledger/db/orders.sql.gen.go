@@ -231,7 +231,7 @@ const OrdersRead = `-- name: OrdersRead :many
 
 SELECT w.n::int AS n, o.event, o.hold, o.state, o.ver, o.attempt, o.buyer_ref, o.total, o.currency, o.paying_until,
     o.created_at, o.updated_at, h.segment, h.part, h.deadline, h.max_expires_at,
-    coalesce(o.reference, '')::text AS reference, o.metadata,
+    coalesce(o.reference, '')::text AS reference, o.metadata, c.consent_version, c.consent_at,
     (o.state = ledger.order_state('paying') AND EXISTS (SELECT 1 FROM ledger.late_payments x
         WHERE x.order_id = w.id AND x.attempt = o.attempt OFFSET 0))::boolean AS late,
     json_strip_nulls(array_to_json(ARRAY(SELECT r FROM (
@@ -258,31 +258,35 @@ SELECT w.n::int AS n, o.event, o.hold, o.state, o.ver, o.attempt, o.buyer_ref, o
            x.created_at, x.updated_at, x.reference, x.metadata FROM ledger.orders x WHERE x.id = w.id OFFSET 0) o,
        LATERAL (SELECT x.segment, x.part, x.deadline, x.max_expires_at FROM ledger.holds x
            WHERE x.id = o.hold OFFSET 0) h
+  LEFT JOIN LATERAL (SELECT x.consent_version, x.consent_at FROM ledger.contacts x
+      WHERE x.order_id = w.id OFFSET 0) c ON true
 `
 
 type OrdersReadRow struct {
-	N            int32
-	Event        stock.EventID
-	Hold         uuid.UUID
-	State        int16
-	Ver          int32
-	Attempt      int32
-	BuyerRef     string
-	Total        int64
-	Currency     string
-	PayingUntil  sql.NullTime
-	CreatedAt    time.Time
-	UpdatedAt    time.Time
-	Segment      stock.SegmentNo
-	Part         int32
-	Deadline     time.Time
-	MaxExpiresAt time.Time
-	Reference    string
-	Metadata     pqtype.NullRawMessage
-	Late         bool
-	Lines        json.RawMessage
-	Payments     json.RawMessage
-	Tickets      json.RawMessage
+	N              int32
+	Event          stock.EventID
+	Hold           uuid.UUID
+	State          int16
+	Ver            int32
+	Attempt        int32
+	BuyerRef       string
+	Total          int64
+	Currency       string
+	PayingUntil    sql.NullTime
+	CreatedAt      time.Time
+	UpdatedAt      time.Time
+	Segment        stock.SegmentNo
+	Part           int32
+	Deadline       time.Time
+	MaxExpiresAt   time.Time
+	Reference      string
+	Metadata       pqtype.NullRawMessage
+	ConsentVersion sql.NullInt32
+	ConsentAt      sql.NullTime
+	Late           bool
+	Lines          json.RawMessage
+	Payments       json.RawMessage
+	Tickets        json.RawMessage
 }
 
 // Orders. Functions are in ledger/functions/order_*.sql and payment.sql.
@@ -317,6 +321,8 @@ func (q *Queries) OrdersRead(ctx context.Context, ids []uuid.UUID, withTickets [
 			&i.MaxExpiresAt,
 			&i.Reference,
 			&i.Metadata,
+			&i.ConsentVersion,
+			&i.ConsentAt,
 			&i.Late,
 			&i.Lines,
 			&i.Payments,

@@ -35,6 +35,11 @@ POST   /v1/events                                  401    401   401    yes yes  
 GET    /v1/events/{ev}                             yes    yes   yes    yes yes       yes        yes     yes  yes  yes     yes  yes   yes   yes
 PATCH  /v1/events/{ev}                             401    401   401    yes yes       403        403     403  403  403     yes  403   401   401
 GET    /v1/events                                  yes    yes   yes    yes yes       yes        yes     yes  yes  yes     yes  yes   401   401
+GET    /v1/events/{ev}/seller                      yes    yes   yes    yes yes       yes        yes     yes  yes  yes     yes  yes   yes   yes
+GET    /v1/events/{ev}/seller/logo                 yes    yes   yes    yes yes       yes        yes     yes  yes  yes     yes  yes   yes   yes
+GET    /v1/events/{ev}/seller/pages/{page}         yes    yes   yes    yes yes       yes        yes     yes  yes  yes     yes  yes   yes   yes
+GET    /v1/sellers/{organiser}                     401    401   401    yes yes       403        403     403  403  403     yes  403   401   401
+PUT    /v1/sellers/{organiser}                     401    401   401    yes yes       403        403     403  403  403     yes  403   401   401
 GET    /v1/events/{ev}/picture                     yes    yes   yes    yes yes       yes        yes     yes  yes  yes     yes  yes   yes   yes
 POST   /v1/events/{ev}/codes                       401    401   401    yes yes       403        403     403  403  403     yes  403   401   401
 GET    /v1/events/{ev}/codes                       401    401   401    yes yes       403        403     403  403  403     yes  403   401   401
@@ -150,6 +155,7 @@ GET    /admin/finance                              yes    yes   yes    yes yes  
 GET    /admin/events                               yes    yes   yes    yes yes       yes        yes     yes  yes  yes     yes  yes   yes   yes
 GET    /admin/counter                              yes    yes   yes    yes yes       yes        yes     yes  yes  yes     yes  yes   yes   yes
 GET    /admin/orders                               yes    yes   yes    yes yes       yes        yes     yes  yes  yes     yes  yes   yes   yes
+GET    /admin/seller                               yes    yes   yes    yes yes       yes        yes     yes  yes  yes     yes  yes   yes   yes
 GET    /admin/keys                                 yes    yes   yes    yes yes       yes        yes     yes  yes  yes     yes  yes   yes   yes
 GET    /admin/finance/overview                     401    401   401    yes 403       403        403     403  403  yes     yes  yes   401   401
 GET    /admin/finance/detail                       401    401   401    yes 403       403        403     403  403  yes     yes  404   401   401
@@ -296,6 +302,8 @@ func (c *cluster) createResources(organiser option) (names *strings.Replacer, to
 		c.do(0, "POST", "/v1/events", eventOf(slug, plan), organiser).want(c.t, 201, "")
 	}
 	c.change("artsnight", `{"picture":"`+pixelURL+`"}`).want(c.t, 200, "")
+	c.do(0, "PUT", "/v1/sellers/arts", `{"name":"Arts","terms":{"text":"Be kind."},"logo":"`+logoURL(c.t)+`"}`, organiser,
+		header("If-Match", `"0"`)).want(c.t, 200, "")
 	c.codes("artsnight", "fans", 1, `"presale":true`)
 	c.do(0, "POST", "/v1/events/off/cancellation", `{"reason":"rain"}`, organiser).want(c.t, 202, "")
 	hold := func(seat string) result {
@@ -315,7 +323,7 @@ func (c *cluster) createResources(organiser option) (names *strings.Replacer, to
 		"/v1/holds/{id}", "/v1/holds/"+live.string("id"), "{id}", order.string("id"),
 		"{batch}", "fans", "{ticket}", ticket, "{file}", ticket+".svg", "{offer}", offer.string("id"),
 		"{provider}", "sandbox", "/sandbox/pay/{payment}", payment[strings.Index(payment, "/sandbox/"):],
-		"{refund}", "ref_1",
+		"{refund}", "ref_1", "{organiser}", "arts", "{page}", "terms",
 		"{kind}", "orders", "{name}", "door", "/finance/detail", "/finance/detail?of="+order.string("id"))
 	return names, []option{holdToken(live), orderToken(order)}
 }

@@ -186,6 +186,98 @@ paths:
         '404': {$ref: '#/components/responses/NotFound'}
         default: {$ref: '#/components/responses/Refused'}
 
+  /v1/events/{ev}/seller:
+    parameters: [{$ref: '#/components/parameters/EventPath'}]
+    get:
+      operationId: getSeller
+      tags: [catalog]
+      summary: Get an event's seller, legal pages and branding.
+      parameters:
+        - {name: version, in: query, description: 'A version of the profile, instead of the current one. It makes the response cacheable.', schema: {type: integer, minimum: 1}}
+        - {name: preview, in: query, description: The token of a draft's preview., schema: {type: string}}
+      responses:
+        '200':
+          description: The seller. Its version is 0 if the organiser has no profile.
+          headers: {Cache-Control: {$ref: '#/components/headers/CacheControl'}}
+          content: {application/json: {schema: {$ref: '#/components/schemas/Seller'}}}
+        '404': {$ref: '#/components/responses/NotFound'}
+        default: {$ref: '#/components/responses/Refused'}
+
+  /v1/events/{ev}/seller/logo:
+    parameters: [{$ref: '#/components/parameters/EventPath'}]
+    get:
+      operationId: getSellerLogo
+      tags: [catalog]
+      summary: Get the logo of an event's seller.
+      parameters:
+        - {name: version, in: query, description: 'A version of the profile, instead of the current one. It makes the response cacheable.', schema: {type: integer, minimum: 1}}
+        - {name: preview, in: query, description: The token of a draft's preview., schema: {type: string}}
+      responses:
+        '200':
+          description: The logo, of at most 720 × 240 pixels.
+          headers: {Cache-Control: {$ref: '#/components/headers/CacheControl'}}
+          content:
+            image/png: {schema: {type: string, format: binary}}
+            image/jpeg: {schema: {type: string, format: binary}}
+        '404': {$ref: '#/components/responses/NotFound'}
+        default: {$ref: '#/components/responses/Refused'}
+
+  /v1/events/{ev}/seller/pages/{page}:
+    parameters:
+      - $ref: '#/components/parameters/EventPath'
+      - {name: page, in: path, required: true, schema: {type: string, enum: [terms, privacy, imprint]}}
+    get:
+      operationId: getSellerPage
+      tags: [catalog]
+      summary: Get the text of a seller's terms, privacy notice or imprint.
+      parameters:
+        - {name: version, in: query, description: 'A version of the profile, instead of the current one. It makes the response cacheable.', schema: {type: integer, minimum: 1}}
+        - {name: preview, in: query, description: The token of a draft's preview., schema: {type: string}}
+      responses:
+        '200':
+          description: The text. Blank lines separate its paragraphs.
+          headers: {Cache-Control: {$ref: '#/components/headers/CacheControl'}}
+          content: {text/plain: {schema: {type: string}}}
+        '404': {$ref: '#/components/responses/NotFound'}
+        default: {$ref: '#/components/responses/Refused'}
+
+  /v1/sellers/{organiser}:
+    parameters:
+      - {name: organiser, in: path, required: true, description: 'An organiser, or `house` for events without one.', schema: {type: string}}
+    get:
+      operationId: getSellerProfile
+      tags: [catalog]
+      summary: Get an organiser's seller profile.
+      security: [{apiKey: [organiser]}]
+      responses:
+        '200':
+          description: The current version; 0 if there is none.
+          headers: {ETag: {$ref: '#/components/headers/ETag'}}
+          content: {application/json: {schema: {$ref: '#/components/schemas/SellerProfile'}}}
+        '404': {$ref: '#/components/responses/NotFound'}
+        default: {$ref: '#/components/responses/Refused'}
+    put:
+      operationId: setSellerProfile
+      tags: [catalog]
+      summary: Replace an organiser's seller profile with a new version.
+      description: Omitted fields are cleared. A request that changes nothing adds no version, so a retry needs no Idempotency-Key.
+      security: [{apiKey: [organiser]}]
+      parameters:
+        - {name: If-Match, in: header, description: 'The ETag of the current version, or "0" if there is none. Required, except in a dry run.', schema: {type: string}, example: '"3"'}
+        - {name: dry_run, in: query, description: Validate the request without applying it., schema: {type: boolean}}
+      requestBody:
+        required: true
+        content: {application/json: {schema: {$ref: '#/components/schemas/SellerProfile'}}}
+      responses:
+        '200':
+          description: The profile as it is stored, with normalized texts and the reduced logo.
+          headers: {ETag: {$ref: '#/components/headers/ETag'}}
+          content: {application/json: {schema: {$ref: '#/components/schemas/SellerProfile'}}}
+        '412': {$ref: '#/components/responses/StaleVersion'}
+        '428': {$ref: '#/components/responses/PreconditionRequired'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        default: {$ref: '#/components/responses/Refused'}
+
   /v1/events/{ev}/codes:
     parameters: [{$ref: '#/components/parameters/EventPath'}]
     post:
@@ -2710,6 +2802,17 @@ paths:
           content: {text/html: {schema: {type: string}}}
         default: {$ref: '#/components/responses/Refused'}
 
+  /admin/seller:
+    get:
+      operationId: sellerPage
+      tags: [operation]
+      summary: Get the page that edits the seller, which prompts for a key with the scope organiser.
+      responses:
+        '200':
+          description: The page.
+          content: {text/html: {schema: {type: string}}}
+        default: {$ref: '#/components/responses/Refused'}
+
   /admin/keys:
     get:
       operationId: keysPage
@@ -3031,7 +3134,7 @@ components:
       content: {application/problem+json: {schema: {$ref: '#/components/schemas/Problem'}}}
     Conflict:
       description: |
-        seat-taken, all-held, sold-out, not-enough, not-together, would-orphan, limit-reached, illegal-transition, not-on-sale, slug-taken, name-taken, ticket-refused, name-missing, mail-refused, invoice-issued, reference-taken, outcome-conflict, till-entry-rejected, upgrade-pending; key-in-flight (with Retry-After).
+        seat-taken, all-held, sold-out, not-enough, not-together, would-orphan, limit-reached, illegal-transition, not-on-sale, slug-taken, name-taken, ticket-refused, name-missing, mail-refused, invoice-issued, consent-required, reference-taken, outcome-conflict, till-entry-rejected, upgrade-pending; key-in-flight (with Retry-After).
       headers: {Retry-After: {$ref: '#/components/headers/RetryAfter'}, X-Stockd-Retry-After-Ms: {$ref: '#/components/headers/RetryAfterMs'}}
       content:
         application/problem+json:
@@ -4077,10 +4180,86 @@ components:
         metadata: {$ref: '#/components/schemas/Metadata'}
         items: {type: array, items: {$ref: '#/components/schemas/Item'}}
 
+    SellerProfile:
+      type: object
+      additionalProperties: false
+      required: [name]
+      properties:
+        name: {type: string, description: 'The legal name, of up to 200 characters.'}
+        address: {type: string, description: Up to 8 lines and 400 characters.}
+        email: {type: string, description: For buyers' questions.}
+        sender_name: {type: string, description: 'The display name of mails, of up to 80 characters. Default: the name.'}
+        colour: {type: string, description: A hex colour.}
+        logo: {type: string, description: 'A PNG, JPEG or WebP file of up to 1 MB, as a data URL.'}
+        terms: {$ref: '#/components/schemas/LegalPage'}
+        privacy: {$ref: '#/components/schemas/LegalPage'}
+        imprint: {$ref: '#/components/schemas/LegalPage'}
+        consent_required: {type: boolean, description: 'Rejects orders without consent, unless the request has an API key.'}
+        version: {type: integer, description: Ignored in a request.}
+        created_at: {description: Ignored in a request., $ref: '#/components/schemas/Time'}
+        theme: {description: Ignored in a request., $ref: '#/components/schemas/Theme'}
+      example: {name: Harbour Events Ltd, colour: '#1f6feb', terms: {url: 'https://example.org/terms'}}
+    LegalPage:
+      type: object
+      description: Either a text or a link.
+      additionalProperties: false
+      properties:
+        text: {type: string, description: 'Plain text of up to 100,000 characters.'}
+        url: {type: string, description: An https URL.}
+    Seller:
+      type: object
+      additionalProperties: false
+      required: [version, consent_required]
+      properties:
+        version: {type: integer, description: Send it as an order's consent.}
+        created_at: {$ref: '#/components/schemas/Time'}
+        name: {type: string}
+        address: {type: string}
+        email: {type: string}
+        sender_name: {type: string}
+        colour: {type: string, pattern: '^#[0-9a-f]{6}$'}
+        theme: {$ref: '#/components/schemas/Theme'}
+        logo: {type: string, description: The path of the logo.}
+        terms: {$ref: '#/components/schemas/LegalLink'}
+        privacy: {$ref: '#/components/schemas/LegalLink'}
+        imprint: {$ref: '#/components/schemas/LegalLink'}
+        consent_required: {type: boolean}
+    LegalLink:
+      type: object
+      description: Has one of its fields.
+      additionalProperties: false
+      properties:
+        url: {type: string, description: The page on the seller's site.}
+        path: {type: string, description: The path of the text in this API.}
+    Theme:
+      type: object
+      description: Tones of the seller's colour that meet the WCAG AA contrast on the shop's light and dark pages.
+      additionalProperties: false
+      required: [light, dark]
+      properties:
+        light: {$ref: '#/components/schemas/Tones'}
+        dark: {$ref: '#/components/schemas/Tones'}
+    Tones:
+      type: object
+      additionalProperties: false
+      required: [accent, on_accent, fill, on_fill]
+      properties:
+        accent: {type: string, description: For links and marks.}
+        on_accent: {type: string, description: For text on accent.}
+        fill: {type: string, description: For buttons.}
+        on_fill: {type: string, description: For text on fill.}
+
     NewOrder:
       type: object
       additionalProperties: false
       properties:
+        consent:
+          type: object
+          description: The buyer has accepted the terms in this version of the event's seller. If they have changed since, the response is 409 consent-required.
+          additionalProperties: false
+          required: [version]
+          properties:
+            version: {type: integer, minimum: 1}
         buyer:
           type: object
           additionalProperties: false
@@ -4330,6 +4509,14 @@ components:
       additionalProperties: false
       required: [id, number, token, event, hold, state, version, attempt, total, currency, lines, payments]
       properties:
+        consent:
+          type: object
+          description: The version of the seller whose terms the buyer accepted, and when.
+          additionalProperties: false
+          required: [version, at]
+          properties:
+            version: {type: integer}
+            at: {$ref: '#/components/schemas/Time'}
         mail: {$ref: '#/components/schemas/Mail'}
         refunds_until:
           description: The deadline for the buyer's own refund. Missing if there is none, as after a box office sale.
@@ -4899,6 +5086,7 @@ components:
         - /problems/name-missing
         - /problems/mail-refused
         - /problems/invoice-issued
+        - /problems/consent-required
         - /problems/reference-taken
         - /problems/outcome-conflict
         - /problems/till-entry-rejected
@@ -4971,7 +5159,7 @@ components:
           type: string
           description: 'account-token, code-refused, door-link-invalid: what is wrong with it; ticket-refused: why the ticket stays as it is; mail-refused: what is missing; outcome-conflict: repeated or contradicts.'
           enum:
-            [missing, not-configured, malformed, algorithm, unknown-key, signature, expired, not-yet-valid, no-expiry, issuer, audience, subject,
+            [missing, outdated, not-configured, malformed, algorithm, unknown-key, signature, expired, not-yet-valid, no-expiry, issuer, audience, subject,
              void, order, no-names, too-late, too-often, document-limit, offer-open, offer-accepted, offer-over, passed-on, checked-in,
              unknown, revoked, no-place, 'off', no-address, no-tickets, external, repeated, contradicts]
         from: {type: string, description: 'illegal-transition, outcome-conflict: the current state.'}

@@ -48,6 +48,11 @@ func (s *server) eventRoutes() []route {
 		{http.MethodDelete, "/v1/events/{ev}/moves/{id}", s.events.CancelMove, withKey, operate.withDryRun()},
 		{http.MethodPut, "/v1/events/{ev}/areas/{area}", s.events.SetCapacity, withKey, operate.withDryRun()},
 		{http.MethodGet, "/v1/events/{ev}/map", s.events.GetMap, nil, browse},
+		{http.MethodGet, "/v1/events/{ev}/seller", s.sellers.GetSeller, nil, browse},
+		{http.MethodGet, "/v1/events/{ev}/seller/logo", s.sellers.GetLogo, nil, browse},
+		{http.MethodGet, "/v1/events/{ev}/seller/pages/{page}", s.sellers.GetPage, nil, browse},
+		{http.MethodGet, "/v1/sellers/{organiser}", s.sellers.GetProfile, withKey, operate},
+		{http.MethodPut, "/v1/sellers/{organiser}", s.sellers.SetProfile, withKey, operate.withDryRun()},
 		{http.MethodGet, "/v1/embed/map.js", getMapElement, nil, browse},
 	}
 }

@@ -21,9 +21,10 @@ type fan struct {
 	bot   bool // belongs to the bot farm
 
 	// State of the current visit.
-	tab  *tab
-	key  waitpage.DeviceKey
-	cost shop.Cost
+	tab     *tab
+	key     waitpage.DeviceKey
+	cost    shop.Cost
+	consent int // see waitpage.Document
 }
 
 // outcome classifies the end of a visit.
@@ -174,7 +175,11 @@ func (f *fan) checkout(ctx context.Context, h shop.Hold) outcome {
 	t := f.world.tally
 	buyer := shop.Buyer{Name: fmt.Sprintf("Fan %d", f.n), Email: "fan@example.org", Language: "en"}
 	var o shop.Order
-	err := f.tab.call(ctx, http.MethodPost, "/v1/holds/"+h.ID+"/order", map[string]shop.Buyer{"buyer": buyer}, &o)
+	body := map[string]any{"buyer": buyer}
+	if f.consent > 0 {
+		body["consent"] = map[string]int{"version": f.consent}
+	}
+	err := f.tab.call(ctx, http.MethodPost, "/v1/holds/"+h.ID+"/order", body, &o)
 	if shop.Is(err, "hold-expired", "not-found") {
 		if f.behavior == overstays {
 			t.update(time.Now(), func(c *Counts, _ *Row) { c.RanOut++ })

@@ -64,6 +64,7 @@ func (f *fan) openLanding(ctx context.Context) error {
 func (f *fan) passWaitingRoom(ctx context.Context) error {
 	for first := true; ; first = false {
 		d, err := f.open(ctx, shopPath)
+		f.consent = d.Consent
 		joinsDirectly := first && !f.world.hasShop && f.world.room != ""
 		if err != nil || d.Waiting == nil && !joinsDirectly {
 			return err

@@ -56,7 +56,7 @@ func (f *fan) buyChoice() {
 	f.t.Helper()
 	f.do("hold the choice", click("#picked-hold"))
 	f.do("enter details", fillBuyerForm("ada@example.org")...)
-	f.do("pay", click("#pay"), visible("button.pay"), click(`button[value="success"]`), visible(".ticket img"))
+	f.do("pay", clickPay(), visible("button.pay"), click(`button[value="success"]`), visible(".ticket img"))
 }
 
 // TestShopChoice checks general admission, small halls, the checkout, and events that are sold out or cancelled.
@@ -184,11 +184,11 @@ func testCheckoutForm(t *testing.T, demo demoInfo, f *fan) {
 		t.Errorf("after a reload the form has %q", got)
 	}
 	eval[any](f, `void (document.forms.buyer.company.value = '')`)
-	f.do("pay", click("#pay"))
+	f.do("pay", clickPay())
 	f.expectText("#email-warning", "Is fest@example complete?")
 	f.auditShopPage("an address without a dot")
 	left, since := eval[float64](f, countdown), time.Now()
-	f.do("insist", click("#pay"))
+	f.do("insist", clickPay())
 	for _, leave := range []string{`a[href*="payment=cancelled"]`, `button[value="decline"]`} {
 		f.do("leave the bank", visible("button.pay"), click(leave), visible("#deadline"), visible("#buttons .primary"))
 		if got, want := eval[float64](f, countdown), left-time.Since(since).Seconds(); got < want-60 || got > left+3 {

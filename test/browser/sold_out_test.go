@@ -37,7 +37,7 @@ func testSoldOutEvent(t *testing.T, demo demoInfo, f *fan) {
 	shop := startShopIn(t, demo, "tiny", tiny)
 	f.openList(shop)
 	f.do("choose", increment("#areas", "Golden circle"), click("#picked-hold"))
-	f.do("give up at the bank", append(fillBuyerForm("ada@example.org"), click("#pay"), visible("button.pay"),
+	f.do("give up at the bank", append(fillBuyerForm("ada@example.org"), clickPay(), visible("button.pay"),
 		click(`a[href*="payment=cancelled"]`), visible("#buttons .primary"), click("#buttons .quiet:last-child"))...)
 	f.expectText("#heading", "Order cancelled")
 	order := eval[string](f, `location.href`)

@@ -166,7 +166,7 @@ func testWheelchairRequest(t *testing.T, shop demoInfo, eve *fan) {
 		t.Errorf("the held seats are %q", got)
 	}
 	eve.auditScreens("a wheelchair space is held")
-	eve.do("pay", typeText(`[name="name"]`, "Eve"), typeText(`[name="email"]`, "eve@example.org"), click("#pay"),
+	eve.do("pay", typeText(`[name="name"]`, "Eve"), typeText(`[name="email"]`, "eve@example.org"), clickPay(),
 		visible("button.pay"), click(`button[value="success"]`), visible(".ticket img"))
 	if got := texts(eve, ".ticket .space"); fmt.Sprint(got) != fmt.Sprint(want) {
 		t.Errorf("the tickets are for %q", got)

@@ -36,7 +36,7 @@ func (f *fan) orderBestSeats(shop demoInfo) {
 	f.do("take seats", chromedp.Navigate(shop.Site+"/buy/"), visible("#best"), click("#find"), visible("#held"))
 	eval[any](f, `void document.forms.buyer.reset()`) // the form keeps the input of an unpaid order
 	f.do("go to the bank", typeText(`[name="name"]`, "Ada"), typeText(`[name="email"]`, "ada@example.org"),
-		click("#pay"), visible("button.pay"))
+		clickPay(), visible("button.pay"))
 }
 
 // checkUnpaidButtons checks the three buttons of an unpaid order; first is the label of the first.
@@ -113,7 +113,7 @@ func testLastPaymentAttempt(t *testing.T, shop demoInfo, ben *fan) {
 	if held := texts(ben, "#held-items .cost"); len(held) != 1 || held[0] != "2 × €50.00" {
 		t.Errorf("the hold has %q, the order had %q", held, places)
 	}
-	ben.do("pay with the details that the form has kept", click("#pay"), visible("button.pay"),
+	ben.do("pay with the details that the form has kept", clickPay(), visible("button.pay"),
 		click(`button[value="success"]`), visible(".ticket img"))
 }
 

@@ -133,7 +133,7 @@ func (f *fan) checkHoldInSecondTab(demo demoInfo) {
 func (f *fan) payAfterDecline() {
 	f.t.Helper()
 	f.do("pay", typeText(`[name="name"]`, "Ada Lovelace"), typeText(`[name="email"]`, "ada@example.org"),
-		click("#pay"), visible("button.pay"))
+		clickPay(), visible("button.pay"))
 	f.checkPage("the bank")
 	f.do("decline", click(`button[value="decline"]`))
 	f.expectText("#heading", "The bank declined the payment")

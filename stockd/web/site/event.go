@@ -44,6 +44,8 @@ type event struct {
 	Document json.RawMessage `json:"-"`
 	// SoldOut is true if the sale is open, and no ticket is available, held or reserved for a sale code.
 	SoldOut bool `json:"-"`
+	// Seller is the business that sells the tickets.
+	Seller sellerDoc `json:"-"`
 	// Others lists the shop's next other events. It is set only for the home event.
 	Others []event `json:"-"`
 }
@@ -104,6 +106,7 @@ func (s *shop) fetchEvent(ctx context.Context, name, query string) (e event, err
 	if err := json.Unmarshal(e.Document, &e); err != nil {
 		return e, err
 	}
+	e.Seller = s.fetchSeller(ctx, name, query)
 	e.SoldOut = s.isSoldOut(ctx, name, e)
 	return e, nil
 }

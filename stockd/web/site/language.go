@@ -43,7 +43,7 @@ func loadTexts(parts ...string) func() locale.Catalog {
 }
 
 // texts returns the complete catalog, which the templates use.
-var texts = loadTexts("landing", "code", "buy", "tickets", "plain", "events", "list")
+var texts = loadTexts("landing", "code", "buy", "tickets", "plain", "seller", "consent", "events", "list")
 
 var templates = sync.OnceValue(func() map[locale.Language]*template.Template {
 	all := map[locale.Language]*template.Template{}

@@ -50,7 +50,7 @@ func keysIn(source string) (keys []string) {
 func sources() string {
 	var all []byte
 	for _, pattern := range []string{"static/*.js", "static/embed/*.js", "static/*.html", "plain.go", "plain_pay.go",
-		"plain_text.go", "event.go", "view.go"} {
+		"plain_text.go", "event.go", "view.go", "seller.go"} {
 		for _, name := range must(filepath.Glob(pattern)) {
 			all = append(all, must(os.ReadFile(name))...)
 		}

@@ -30,8 +30,9 @@ type plainPage struct {
 	Pay, Total    string // URL and formatted amount for the payment link
 	Order         string // order ID for the ticket links
 	Unpaid        *orderDoc
-	Status        int    // of an error page; 0 means 200
-	orderEvent    string // ID of the event of the order that the page shows
+	Status        int        // of an error page; 0 means 200
+	seller        *sellerDoc // replaces the cached seller, if its terms have changed
+	orderEvent    string     // ID of the event of the order that the page shows
 }
 
 const (
@@ -77,11 +78,14 @@ func (s *shop) createOrder(w http.ResponseWriter, r *http.Request, v view) plain
 	if billing.Given() {
 		buyer["billing"] = billing.orNamed(name)
 	}
-	problem := s.callAPI(w, r, "/v1/holds/"+hold.ID+"/order", r.PostFormValue("key"), hold.Token,
-		map[string]any{"buyer": buyer}, &order)
-	if problem != nil && len(problem.Errors) > 0 {
+	body := map[string]any{"buyer": buyer}
+	problem := addConsent(r, v.About.Seller, body)
+	if problem == nil {
+		problem = s.callAPI(w, r, "/v1/holds/"+hold.ID+"/order", r.PostFormValue("key"), hold.Token, body, &order)
+	}
+	if problem != nil && (len(problem.Errors) > 0 || problem.Type == consentRequired) {
 		return plainPage{Heading: "plain.held", Problem: problem.text(l), Hold: hold, Name: name, Email: email,
-			Billing: billing, Key: uuid.NewString()}
+			Billing: billing, Key: uuid.NewString(), seller: s.newerSeller(r, v, problem.Version)}
 	}
 	if problem != nil {
 		return plainPage{Heading: "site.failed", Problem: problem.text(l), Choose: true}
@@ -188,7 +192,9 @@ func (s *shop) plainHandler(step func(http.ResponseWriter, *http.Request, view) 
 			v = s.newView(s.eventOrNone(r.Context(), page.orderEvent), v.Language)
 			page.Choose = page.Choose && v.Event != ""
 		}
-		page.view = v
+		if page.view = v; page.seller != nil {
+			page.About.Seller = *page.seller
+		}
 		page.serve(w)
 	}
 }

@@ -57,6 +57,7 @@ type problemDoc struct {
 	Status    int    `json:"status"`
 	Reason    string `json:"reason"`
 	Position  int    `json:"position"`
+	Version   int    `json:"version"` // of the seller
 	Limit     int    `json:"limit"`
 	Used      int    `json:"used"`
 	Dimension string `json:"dimension"`

@@ -48,6 +48,7 @@ type shop struct {
 	lookups    lookupLimiter
 	list       cached[[]event]
 	listPages  [listPagesMax]cached[listPage]
+	sellers    *lru.Cache[string, sellerDoc] // the last one loaded, by the event's slug or ID
 	rendered   *lru.Cache[pageKey, func() *file]
 }
 
@@ -59,7 +60,7 @@ func newShop(cfg Config) *shop {
 	cfg.Provider = cmp.Or(cfg.Provider, "sandbox")
 	cfg.AllEvents = cfg.AllEvents && cfg.API != ""
 	s := &shop{cfg: cfg, api: newAPIClient(cfg), events: must(lru.New[string, *cached[event]](eventsMax)),
-		rendered: must(lru.New[pageKey, func() *file](renderedMax))}
+		rendered: must(lru.New[pageKey, func() *file](renderedMax)), sellers: must(lru.New[string, sellerDoc](eventsMax))}
 	s.home.value.Store(&event{})
 	if cfg.Event == "" {
 		s.home.value.Store(noEvent)
@@ -94,6 +95,7 @@ func (s *shop) routes() http.Handler {
 		mux.Handle("GET "+route, s.withQueryEvent(s.pageHandler(p)))
 	}
 	if s.cfg.API != "" {
+		mux.Handle("GET /legal/{page}", s.withQueryEvent(s.serveLegalPage))
 		mux.Handle("GET /paid", s.withHomeEvent(s.plainHandler(s.paymentReturn)))
 		mux.Handle("POST /paid", s.withHomeEvent(s.plainHandler(s.payOrRelease)))
 	}
@@ -101,6 +103,7 @@ func (s *shop) routes() http.Handler {
 	mux.HandleFunc("GET /buy", func(w http.ResponseWriter, r *http.Request) {
 		http.Redirect(w, r, r.URL.JoinPath("/").RequestURI(), http.StatusPermanentRedirect)
 	})
+	mux.HandleFunc("GET /assets/theme/{colour}", serveTheme)
 	mux.HandleFunc("GET /assets/{name...}", serveAsset)
 	mux.HandleFunc("GET /", func(w http.ResponseWriter, r *http.Request) { s.serveError(w, r, errNotFound) })
 	return mux

@@ -27,7 +27,7 @@ var (
 
 	landingPage  = page{"index.html", loadTexts("landing", "code"), true}
 	eventsPage   = page{"events.html", nil, true}
-	buyPage      = page{"buy.html", loadTexts("buy", "code"), false}
+	buyPage      = page{"buy.html", loadTexts("buy", "consent", "code"), false}
 	ticketsPage  = page{"tickets.html", ticketTexts, false}
 	linkPage     = page{"o.html", ticketTexts, false}
 	transferPage = page{"t.html", ticketTexts, false}

@@ -46,6 +46,7 @@ var (
 	NameMissing          = define("name-missing", http.StatusConflict, "The ticket needs a name first")
 	MailRefused          = define("mail-refused", http.StatusConflict, "The mail cannot be sent")
 	InvoiceIssued        = define("invoice-issued", http.StatusConflict, "The invoice is already issued")
+	ConsentRequired      = define("consent-required", http.StatusConflict, "The buyer must accept the terms")
 	ReferenceTaken       = define("reference-taken", http.StatusConflict, "The payment reference is in use")
 	OutcomeConflict      = define("outcome-conflict", http.StatusConflict, "The payment cannot have this outcome")
 	TillEntryRejected    = define("till-entry-rejected", http.StatusConflict, "The till entry cannot be recorded")

@@ -7,6 +7,7 @@ import {financePage} from './finance.js';
 import {keysPage} from './keys.js';
 import {livePage} from './live.js';
 import {ordersPage} from './orders.js';
+import {sellerPage} from './seller.js';
 import {endSession, forgetSession, onSessionChange, resumeSession, startSession} from './session.js';
 
 const pages = [
@@ -15,6 +16,7 @@ const pages = [
   {path: '/admin/orders', title: 'Orders', roles: ['support'], open: ordersPage},
   {path: '/admin/counter', title: 'Counter', roles: ['box_office'], open: counterPage},
   {path: '/admin/finance', title: 'Finance', roles: ['finance'], open: financePage},
+  {path: '/admin/seller', title: 'Seller', roles: ['organiser'], open: sellerPage},
   {path: '/admin/keys', title: 'Keys', roles: ['organiser'], open: keysPage},
 ];
 let shown = new AbortController();

@@ -1,6 +1,7 @@
 // One order as support sees it: buyer, mail, seats and payments, and how to get the tickets to the buyer.
 import {ask, get, post, may, keepFresh} from './api.js';
 import {billingFields} from './billing.js';
+import {consentCard} from './consent.js';
 import {element, div, badge, button, card, hint, link, redraw, say, table, twoLines, warnings} from './dom.js';
 import {field, check, dialog, copyDialog, withSite} from './form.js';
 import {cost, money, placeOf, when, zoneOf} from './format.js';
@@ -83,6 +84,7 @@ function cards(shown) {
   const amount = (minor) => money(minor, order.currency);
   return [
     buyerCard(shown),
+    order.consent && consentCard(order.consent, shown.event),
     (order.reference || order.metadata) && card('Reference and metadata', facts({'Reference': order.reference}),
       order.metadata && facts(order.metadata)),
     card([title, stateOf(order, goods),

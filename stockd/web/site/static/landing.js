@@ -2,6 +2,7 @@
 import {get} from './api.js';
 import './code.js';
 import {$} from './dom.js';
+import {showLinked} from './links.js';
 import {showName} from './name.js';
 import {locale, t} from './text.js';
 import {day, doorsOf, money, number, priceOf, saleOf, typeName, whenAndWhere, withHeld} from './words.js';
@@ -24,7 +25,7 @@ function showEvent(event) {
   show('doors', event.doors_at && t('landing.doors', {date: doorsOf(event)}));
   show('from', sale.over ? t(event.cancelled_at ? 'sale.cancelled' : 'landing.ended') : fromText(event));
   show('state', stateText(event, sale));
-  show('description', event.description);
+  showLinked($('description'), event.description);
   show('delivery', t(event.mail ? 'landing.mailed' : 'landing.not_mailed'));
   show('refunds', refunds ? t('landing.refunds', {date: refunds}) : t('landing.no_refunds'));
   for (const id of ['buy', 'facts', 'sale-code', 'how']) $(id).hidden = sale.over;
