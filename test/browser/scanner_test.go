@@ -12,6 +12,7 @@ import (
 
 	"github.com/chromedp/chromedp"
 
+	"ticketrush/client/shop"
 	"ticketrush/stockd/locale"
 	symbols "ticketrush/stockd/ticket/paper"
 )
@@ -26,7 +27,8 @@ func TestScanner(t *testing.T) {
 		run  func(*testing.T, demoInfo, context.Context)
 	}{
 		{"frames", testScanningOnServer}, {"offline", testScanningOffline}, {"rules", testOfflineRules},
-		{"three", testThreeScanners}, {"help", testScannerHelp}, {"tab", testDoorTab},
+		{"names", testOfflineNames}, {"three", testThreeScanners}, {"help", testScannerHelp},
+		{"tab", testDoorTab},
 	} {
 		t.Run(c.name, func(t *testing.T) { c.run(t, demo, chromium) })
 	}
@@ -256,6 +258,27 @@ func testOfflineRules(t *testing.T, demo demoInfo, chromium context.Context) {
 			t.Errorf("rehearsal is %v, but the banner disagrees", rehearsal)
 		}
 		p.checkWithAxe(headline)
+	}
+}
+
+func testOfflineNames(t *testing.T, demo demoInfo, chromium context.Context) {
+	event, network := newDoorEvent(t, demo, "names", nil), startVenueNetwork(t, demo)
+	order, before := event.invite("Ada", "adult", 2)
+	event.call("PUT", "ticket-rules", map[string]any{"names": "required"}, nil)
+	var issued struct{ Tickets []shop.Ticket }
+	var named shop.Ticket
+	event.call("GET", "/v1/orders/"+order+"/tickets", nil, &issued)
+	event.call("PUT", "/v1/tickets/"+issued.Tickets[0].ID+"/holder", map[string]any{"name": "Zoë Smith"}, &named)
+	p := openOfflineScanner(newPhoneFan(t, chromium, "Names"), network.url+event.createLink("A", false).Path)
+	network.down.Store(true)
+	p.typeCode(before[0], "Void")
+	p.expectText("#verdict-text", "It was replaced")
+	p.typeCode(before[1], "Name missing")
+	p.checkWithAxe("name missing")
+	p.typeCode(named.Code, "Let in")
+	p.expectText("#verdict-ticket", "Zoë Smith")
+	if eval[bool](p.fan, `JSON.stringify(localStorage).includes('Smith')`) {
+		t.Error("the phone stores the holder's name in clear")
 	}
 }
 

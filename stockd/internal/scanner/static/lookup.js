@@ -47,7 +47,7 @@ export class Lookup {
     } catch (caught) {
       const error = asRequestError(caught);
       if (error.endsSession) return this.#gate.end(error);
-      const status = !error.status ? 'lookup.offline' : error.type === 'validation' ? 'lookup.invalid' : 'lookup.busy';
+      const status = !error.status ? 'lookup.offline' : error.type === 'invalid' ? 'lookup.invalid' : 'lookup.busy';
       if (search === this.#searches) this.#show(t(status), []);
     }
   }
@@ -62,14 +62,15 @@ export class Lookup {
   }
 
   /** @param {Match} match */
-  #row({ticket, short, label, type, name, inside, void: voidReason}) {
+  #row({ticket, short, label, type, name, inside, transferred, void: voidReason}) {
     const action = t(inside ? 'checkOut' : 'checkIn');
     const button = element('button', {type: 'button', className: inside ? '' : 'primary',
       onclick: () => this.#scan({ticket}, inside ? 'out' : 'in')}, action);
     button.setAttribute('aria-label', [action, name, label].filter(Boolean).join(', '));
     return element('li', {},
       element('div', {}, element('b', {}, joinFacts(name || short)), element('span', {}, joinFacts(label)),
-        element('small', {}, joinFacts(typeName(type), name && short, inside && t('result.again')))),
+        element('small', {}, joinFacts(typeName(type), name && short, inside && t('result.again'))),
+        transferred && element('small', {}, t('lookup.transferred'))),
       voidReason ? element('b', {}, t('result.revoked')) : button);
   }
 }

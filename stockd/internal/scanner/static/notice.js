@@ -11,7 +11,7 @@ import {countUnsynced} from './journal.js';
  */
 export function noticeFor(error) {
   if (error.type === 'door-mismatch') return 'elsewhere';
-  if (error.type === 'validation') return 'unknown';
+  if (error.type === 'invalid') return 'unknown';
   if (!error.endsSession) return 'unreachable';
   return has(`notice.${error.reason}`) ? String(error.reason) : 'unknown';
 }

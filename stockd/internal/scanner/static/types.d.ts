@@ -91,5 +91,6 @@ export interface Match {
   type: string;
   name?: string;
   void: string;
+  transferred?: boolean;
   inside: boolean;
 }
