@@ -4,7 +4,7 @@
 #
 #   SITE_HOST   the site's public host name            localhost
 #   ROOM        the waiting room's name                spring-tour
-#   EVENT       the slug of the event on sale          spring-tour
+#   EVENT       the slug of the event at /             spring-tour
 #   PROVIDER    the shop's payment provider            sandbox
 #   TAG         the tag of the two images              latest
 name: ticketrush
@@ -34,6 +34,8 @@ x-node: &node
   networks:
     default:
       aliases: [nodes] # resolves to all running nodes
+  environment:
+    STOCKD_SHOP_URL: https://${SITE_HOST:-localhost}
   configs:
     - {source: stockd.toml, target: /etc/ticketrush/stockd.toml}
   secrets: [postgres.dsn, room.keys, secrets.keys, internal.key, gossip.key]
@@ -93,6 +95,7 @@ services:
     command:
       - site
       - --addr=:7401
+      - --all-events
       - --room=${ROOM:-spring-tour}
       - --event=${EVENT:-spring-tour}
       - --provider=${PROVIDER:-sandbox}

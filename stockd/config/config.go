@@ -235,6 +235,9 @@ type Config struct {
 	// Origins lists the origins whose scripts may call the buyers' operations of the API (CORS), such as
 	// ["https://www.example.com"]. Behind an edge, you can list them in its stockd directive instead. Default: none.
 	Origins []string `toml:"origins"`
+	// ShopURL is the public URL of `stockd site --all-events` without a path, such as `https://tickets.example.org`. The
+	// organiser's pages use it for each event's link and preview. Default: none.
+	ShopURL string `toml:"shop_url"`
 
 	// LogLevel is the minimum level that is logged: "debug", "info", "warn" or "error". Default: info.
 	LogLevel string `toml:"log_level"`
@@ -311,6 +314,10 @@ func (c Config) WithDefaults(hostname string) Config {
 	text(&c.AccountAudience, "ticketrush")
 	text(&c.LogLevel, "info")
 	text(&c.LogFormat, "text")
+	c.ShopURL = trimShopURL(c.ShopURL)
+	if c.MailServer != "" {
+		text(&c.MailShopURL, c.ShopURL)
+	}
 	for _, p := range c.all() {
 		p.Defaults(c.node())
 	}

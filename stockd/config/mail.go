@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"net/url"
 	"regexp"
 	"strings"
 
@@ -38,7 +37,7 @@ type Mail struct {
 	// MailReplyTo is the address that receives buyers' replies. Default: mail_from.
 	MailReplyTo string `toml:"mail_reply_to"`
 	// MailShopURL is the shop's public URL without a path, such as `https://tickets.example.org`. Links in mails start
-	// with it. Required with mail_server.
+	// with it. Default: shop_url; mail_server requires one of the two.
 	MailShopURL string `toml:"mail_shop_url"`
 	// MailTemplates is a directory whose files override the built-in templates and texts; see `stockd mail templates`.
 	// Default: none.
@@ -66,7 +65,7 @@ func (m Mail) checkMail(environ []string, reject func(setting, format string, ar
 		return nil
 	}
 	s := &mail.Sender{Server: m.checkServer(environ, reject),
-		Shop: strings.TrimRight(strings.TrimSpace(m.MailShopURL), "/")}
+		Shop: trimShopURL(m.MailShopURL)}
 	const noAddress = `%q is not one address; write Arena <tickets@example.org>, and put a name with a comma in quotes`
 	var err error
 	if s.From, err = mail.ParseAddress(m.MailFrom); err != nil {
@@ -75,10 +74,8 @@ func (m Mail) checkMail(environ []string, reject func(setting, format string, ar
 	if s.ReplyTo, err = mail.ParseAddress(m.MailReplyTo); err != nil && m.MailReplyTo != "" {
 		reject("mail_reply_to", noAddress, m.MailReplyTo)
 	}
-	if u, err := url.Parse(s.Shop); err != nil || u.Scheme != "https" && u.Scheme != "http" ||
-		!strings.EqualFold(s.Shop, u.Scheme+"://"+u.Host) {
-		reject("mail_shop_url", `%q is not a valid shop URL; write the shop's address without a path, such `+
-			`as "https://tickets.example.org"`, m.MailShopURL)
+	if !isOrigin(s.Shop) {
+		reject("mail_shop_url", notShopURL, m.MailShopURL)
 	}
 	if within := m.MailRate() >= 0.01 && m.MailRate() <= 1000; !within {
 		reject("mail_per_second", "%v is not within 0.01 to 1000", m.MailPerSecond)

@@ -31,6 +31,7 @@ func (c Config) Validate(environ []string) error {
 	c.checkAddresses(reject)
 	c.checkSecrets(environ, reject)
 	c.checkLimits(reject)
+	c.checkShopURL(reject)
 	c.checkMail(environ, reject)
 	c.checkExternalProviders(reject)
 	c.checkWebhooks(environ, reject)

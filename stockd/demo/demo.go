@@ -169,7 +169,7 @@ func (d *Demo) startSite(ctx context.Context) error {
 		for i := range d.options.Nodes {
 			urls = append(urls, "http://"+d.nodeAddr(i, d.ports.API))
 		}
-		d.site.Handler = site.Handler(site.Config{Room: d.options.Room, Event: d.options.Event,
+		d.site.Handler = site.Handler(site.Config{Room: d.options.Room, Event: d.options.Event, AllEvents: true,
 			API: strings.Join(urls, ",")})
 	}
 	d.watching.Go(func() {

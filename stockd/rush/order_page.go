@@ -71,6 +71,9 @@ func (p *orderPage) follow(ctx context.Context) error {
 		}
 		if round == 0 {
 			_ = p.tab.download(ctx, shop.EventPath(o.Event)) // the page works without it
+			if w := p.world; w.ownPaths {
+				_ = p.tab.download(ctx, "/tickets?event="+w.event.Slug) // adopt.js
+			}
 		}
 		if err := p.show(ctx, o); err != nil {
 			return err
@@ -149,6 +152,8 @@ func (p *orderPage) show(ctx context.Context, o *orderView) error {
 func (f *fan) releaseSlot(ctx context.Context) {
 	switch w := f.world; {
 	case w.room == "":
+	case w.allEvents:
+		_ = f.tab.call(ctx, http.MethodPost, "/release?room="+w.room, nil, nil)
 	case w.hasShop:
 		_ = f.tab.call(ctx, http.MethodPost, "/release", nil, nil)
 	default:

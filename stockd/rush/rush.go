@@ -1,6 +1,7 @@
 package rush
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -114,13 +115,19 @@ func (w *world) prepare(ctx context.Context, v *shop.Client) (shop.Availability,
 	return a, nil
 }
 
-// findShop reports whether the deployment serves the included shop for this event and room.
+// findShop reports whether the deployment serves the included shop for this event and room, and stores its paths.
 func (w *world) findShop(ctx context.Context) bool {
-	var page []byte
 	probe := shop.New(shop.Options{URL: w.config.URL, Transport: w.observerTransport})
-	_, _, err := probe.Do(ctx, shop.Call{Method: http.MethodGet, Path: "/", Into: &page})
-	d := waitpage.ParseDocument(page)
-	return err == nil && d.Event != "" && (d.Event == w.event.Slug || d.Event == w.event.ID) && d.Room == w.room
+	for _, path := range []string{"/", "/events/" + w.event.Slug} {
+		var page []byte
+		_, _, err := probe.Do(ctx, shop.Call{Method: http.MethodGet, Path: path, Into: &page})
+		d := waitpage.ParseDocument(page)
+		if err == nil && d.Event != "" && (d.Event == w.event.Slug || d.Event == w.event.ID) && d.Room == w.room {
+			w.ownPaths, w.allEvents = path != "/", bytes.Contains(page, []byte(`<meta name="all-events"`))
+			return true
+		}
+	}
+	return false
 }
 
 // runFans runs the fans and bots until the event sells out, all have finished, or the deadline passes.

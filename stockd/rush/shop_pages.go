@@ -12,8 +12,24 @@ import (
 	"ticketrush/internal/waitpage"
 )
 
-// shopPath is the page with the seat map, behind the waiting room.
-const shopPath = "/buy/"
+// landingPath returns the path of the event's front page.
+func (w *world) landingPath() string {
+	if w.ownPaths {
+		return "/events/" + w.event.Slug
+	}
+	return "/"
+}
+
+// shopPath returns the path of the page with the seat map, behind the waiting room.
+func (w *world) shopPath() string {
+	switch {
+	case !w.ownPaths:
+		return "/buy/"
+	case w.room == "":
+		return w.landingPath() + "/buy/"
+	}
+	return "/buy/" + w.room + "/" + w.event.Slug + "/"
+}
 
 // Polling intervals and delays of the shop's JavaScript, which the simulated buyers reproduce.
 const (
@@ -36,7 +52,7 @@ func (f *fan) open(ctx context.Context, path string) (waitpage.Document, error) 
 
 // openLanding loads the front page and sends the requests of landing.js, which ignores their errors.
 func (f *fan) openLanding(ctx context.Context) error {
-	if _, err := f.open(ctx, "/"); err != nil {
+	if _, err := f.open(ctx, f.world.landingPath()); err != nil {
 		return err
 	}
 	w, b := f.world, f.tab.browser
@@ -63,7 +79,7 @@ func (f *fan) openLanding(ctx context.Context) error {
 // passWaitingRoom requests the shop's page, and waits in the queue for as long as the edge sends the waiting page.
 func (f *fan) passWaitingRoom(ctx context.Context) error {
 	for first := true; ; first = false {
-		d, err := f.open(ctx, shopPath)
+		d, err := f.open(ctx, f.world.shopPath())
 		f.consent = d.Consent
 		joinsDirectly := first && !f.world.hasShop && f.world.room != ""
 		if err != nil || d.Waiting == nil && !joinsDirectly {

@@ -27,7 +27,7 @@ type waitingPage struct {
 
 // run polls until the fan has a pass.
 func (p *waitingPage) run(ctx context.Context) error {
-	page := waitpage.Page{Key: p.key, Return: shopPath}
+	page := waitpage.Page{Key: p.key, Return: p.world.shopPath()}
 	for next := p.document.FirstStep(); !page.Admitted; {
 		err := sleepUnlessOver(ctx, next, p.world.over)
 		if err != nil {

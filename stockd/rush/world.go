@@ -21,6 +21,8 @@ type world struct {
 	event             shop.Event
 	ticketType        string // the type that all fans buy
 	hasShop           bool   // the deployment serves the shop's pages for this event and room
+	allEvents         bool   // the shop serves all events
+	ownPaths          bool   // the event's pages are not / and /buy/
 	stock             atomic.Pointer[stock]
 	room              string // empty without a waiting room
 	fanNetworks       []network

@@ -21,7 +21,8 @@ secrets:
 
 room:
   name: spring-tour
-  # The slug of the event whose remaining tickets the waiting page shows, and that the included shop sells.
+  # The slug of the event that the included shop shows at /, and whose remaining tickets the waiting page shows at
+  # /buy/. If it is empty, / lists all events.
   event: spring-tour
   # The room's other options; see docs/reference/caddyfile.md.
   options: |

@@ -12,9 +12,12 @@ import (
 )
 
 // EventForHolder is like Event, but also returns an unannounced draft event if the caller holds one of its orders,
-// tickets or ticket offers. Guests can have tickets before the event is announced.
+// tickets or ticket offers. Guests can have tickets before the event is announced. It also accepts a preview token.
 func (s *Shared) EventForHolder(r *http.Request) (*Event, error) {
 	if ev, ok := s.EventByName(r.PathValue("ev")); ok && !ev.Announced() {
+		if previews, err := s.hasPreviewToken(r, ev); previews || err != nil {
+			return ev, err
+		}
 		if holds, err := s.holdsTicket(r, ev); holds || err != nil {
 			return ev, err
 		}

@@ -129,6 +129,19 @@ func parseSite(text string) (string, bool) {
 	return scheme + authority, ok
 }
 
+// ShopURL returns the included shop's public URL. It is empty with --shop, or if the site has no host name.
+func (d *deployment) ShopURL() string {
+	switch {
+	case d.Shop != "" || strings.HasPrefix(d.Site, "http://:") || strings.Contains(d.Site, "*"):
+		return ""
+	case strings.Contains(d.Site, "://"):
+		return d.Site
+	case strings.HasSuffix(d.Site, ":80"): // Caddy serves plain HTTP on this port
+		return "http://" + d.Site
+	}
+	return "https://" + d.Site
+}
+
 // parseShop returns the shop's address in the Caddyfile.
 func parseShop(text string) (string, bool) {
 	scheme, authority, hasPort, ok := parseOrigin(text)

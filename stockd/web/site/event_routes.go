@@ -85,6 +85,9 @@ func (s *shop) fetchPreview(ctx context.Context, name, token string) (event, err
 	if e.Goods {
 		err = errNotFound
 	}
+	if e.Picture != "" {
+		e.Picture += "&preview=" + token
+	}
 	return e, err
 }
 

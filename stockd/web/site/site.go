@@ -86,7 +86,7 @@ func (s *shop) routes() http.Handler {
 		mux.HandleFunc("GET /{$}", s.serveList)
 		mux.Handle("GET /buy/{$}", http.RedirectHandler("/", http.StatusFound))
 	} else {
-		mux.Handle("GET /{$}", s.withHomeEvent(s.pageHandler(landingPage)))
+		mux.Handle("GET /{$}", s.withHomeEvent(s.serveHome))
 		s.addCheckoutRoutes(mux, "/buy/", s.withHomeEvent)
 	}
 	for route, p := range map[string]page{
@@ -122,6 +122,15 @@ func (s *shop) addCheckoutRoutes(mux *http.ServeMux, path string, withEvent func
 		mux.Handle("POST "+path+"seats", withEvent(s.plainHandler(s.createHold)))
 		mux.Handle("POST "+path+"order", withEvent(s.plainHandler(s.createOrder)))
 	}
+}
+
+// serveHome shows the home event. A shop for all events shows its list until that event is public.
+func (s *shop) serveHome(w http.ResponseWriter, r *http.Request, e *event) {
+	if s.cfg.AllEvents && e.Document == nil {
+		s.serveList(w, r)
+		return
+	}
+	s.servePage(w, r, landingPage, e, nil)
 }
 
 func (s *shop) pageHandler(p page) eventHandler {

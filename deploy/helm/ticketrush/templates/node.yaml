@@ -49,6 +49,9 @@ spec:
             {{- range $setting, $value := $own }}
             - {name: STOCKD_{{ upper $setting }}, value: {{ quote $value }}}
             {{- end }}
+            {{- if not (or .Values.edge.upstream (hasKey $node.settings "shop_url")) }}
+            - {name: STOCKD_SHOP_URL, value: {{ printf "https://%s" .Values.host | quote }}}
+            {{- end }}
             {{- range $setting, $value := $node.settings }}
             {{- if or (hasKey $own $setting) (has $setting (list "node" "node_ip" "postgres")) }}
             {{- fail (printf "node.settings.%s: the chart sets this itself; remove it" $setting) }}

@@ -29,6 +29,7 @@ spec:
           args:
             - site
             - --addr=:7401
+            - --all-events
             - --room={{ .Values.room.name }}
             - --event={{ .Values.room.event }}
             - --api=http://{{ include "ticketrush.name" . }}-api:7101

@@ -88,6 +88,7 @@ type meDoc struct {
 	Person    string   `json:"person"`
 	Roles     []string `json:"roles"`
 	Organiser string   `json:"organiser,omitempty"`
+	ShopURL   string   `json:"shop_url,omitempty"`
 }
 
 // GetMe handles GET /v1/me. It describes the caller's API key.
@@ -97,7 +98,7 @@ func (s *Server) GetMe(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 	w.Header().Set("Cache-Control", "no-store")
-	return rest.WriteJSON(w, http.StatusOK, meDoc{key.Name, key.Person, rolesOf(key), key.Organiser})
+	return rest.WriteJSON(w, http.StatusOK, meDoc{key.Name, key.Person, rolesOf(key), key.Organiser, s.ShopURL})
 }
 
 // ListKeys handles GET /v1/keys. An organiser's key sees only the keys of that organiser.

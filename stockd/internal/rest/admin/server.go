@@ -10,6 +10,7 @@ import (
 // Config holds the dependencies of a Server. The fields of api.Config with the same names document them.
 type Config struct {
 	Node      Node
+	ShopURL   string
 	Access    AccessLedger // optional
 	SteerRoom func(ctx context.Context, room, action, reason string, rate float64, maxActive int) error
 }

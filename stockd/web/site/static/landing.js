@@ -4,10 +4,12 @@ import './code.js';
 import {$} from './dom.js';
 import {showLinked} from './links.js';
 import {showName} from './name.js';
-import {locale, t} from './text.js';
-import {day, doorsOf, money, number, priceOf, saleOf, typeName, whenAndWhere, withHeld} from './words.js';
+import {t} from './text.js';
+import {day, doorsOf, list, money, number, priceOf, saleOf, typeName, whenAndWhere, withHeld} from './words.js';
 
-const {event: slug, room} = document.body.dataset;
+const {event: slug, room, preview} = document.body.dataset;
+let soldOut = 'soldOut' in document.querySelector('main').dataset;
+let shown = null; // the latest event
 const states = {draft: 'landing.soon', on_sale: 'landing.now', paused: 'landing.paused'};
 
 /** Shows a text, or hides its element. An unchanged text keeps the visitor's selection. */
@@ -17,22 +19,31 @@ function show(id, text) {
 }
 
 function showEvent(event) {
+  shown = event;
   const sale = saleOf(event);
+  const gone = soldOut && !sale.over;
+  const picture = event.picture && event.picture + (preview ? `&preview=${preview}` : '');
   const refunds = Date.parse(event.refunds_until) > Date.now() && day(event.refunds_until, event);
   showName(event.name);
   show('venue', event.venue);
   show('when', whenAndWhere({...event, venue: ''}));
   show('doors', event.doors_at && t('landing.doors', {date: doorsOf(event)}));
-  show('from', sale.over ? t(event.cancelled_at ? 'sale.cancelled' : 'landing.ended') : fromText(event));
+  show('headline', event.cancelled_at ? t('landing.cancelled') : gone && t('landing.sold_out'));
+  show('buy', t(gone ? 'landing.returns' : 'landing.buy'));
+  $('buy').className = `button big ${gone ? 'quiet' : 'primary'}`;
+  if (sale.over) show('from', t(event.cancelled_at ? 'sale.cancelled' : 'landing.ended'));
+  else show('from', gone ? t('landing.returns_lead') : fromText(event));
   show('state', stateText(event, sale));
   showLinked($('description'), event.description);
   show('delivery', t(event.mail ? 'landing.mailed' : 'landing.not_mailed'));
   show('refunds', refunds ? t('landing.refunds', {date: refunds}) : t('landing.no_refunds'));
-  for (const id of ['buy', 'facts', 'sale-code', 'how']) $(id).hidden = sale.over;
+  $('buy').hidden = sale.over;
+  $('how').hidden = sale.over || gone;
+  for (const id of ['facts', 'sale-code']) $(id).hidden = sale.over || gone || Boolean(preview);
   $('mine').hidden = !sale.over;
   $('lost').hidden = !event.mail;
   $('picture').hidden = !event.picture;
-  if (event.picture && $('picture').getAttribute('src') !== event.picture) $('picture').src = event.picture;
+  if (picture && $('picture').getAttribute('src') !== picture) $('picture').src = picture;
 }
 
 function stateText(event, sale) {
@@ -41,19 +52,29 @@ function stateText(event, sale) {
   return states[event.state] && t(states[event.state]);
 }
 
+/** The name of a ticket type, with the days on which it is valid. */
+function typeLabel(type, days) {
+  const name = type === 'child' ? t('landing.children') : typeName(type);
+  const dates = days?.map((date) => day(date, null, {day: 'numeric', month: 'short'}));
+  return dates?.length ? `${name} (${list(dates)})` : name;
+}
+
 /** The lowest price of each ticket type. */
-function fromText({types, prices, currency}) {
+function fromText({types, prices, currency, days}) {
   const sold = types.filter((type) => prices.some((p) => p.type === type));
   const lowest = sold.map((type) => {
     const price = money(Math.min(...prices.filter((p) => p.type === type).map(priceOf)), currency);
-    return t(sold.length > 1 ? 'landing.type_from' : 'landing.from', {type: typeName(type), price});
+    return t(sold.length > 1 ? 'landing.type_from' : 'landing.from', {type: typeLabel(type, days?.[type]), price});
   });
-  return new Intl.ListFormat(locale, {style: 'narrow'}).format(lowest) || t('problem.code-refused.missing');
+  return lowest.join(' · ') || t('problem.code-refused.missing');
 }
 
 async function showLeft() {
-  const {body: {totals: {free, held}}} = await get(`/v1/events/${slug}/availability`);
-  show('left', free ? withHeld(number(free), held) : t(held ? 'landing.all_held' : 'landing.sold_out'));
+  const {body: {totals: {free, held}, with_code: withCode, stale, state}} = await get(`/v1/events/${slug}/availability`);
+  const none = held ? 'landing.all_held' : withCode ? 'landing.with_code' : 'landing.sold_out';
+  show('left', free ? withHeld(number(free), held) : t(none));
+  soldOut = !(free || held || withCode || stale) && state === 'on_sale' && !(Date.parse(shown?.opens_at) > Date.now());
+  if (shown) showEvent(shown);
 }
 
 async function showLine() {
@@ -70,5 +91,7 @@ const refresh = () => Promise.allSettled([
 ]);
 
 if ($('event')) showEvent(JSON.parse($('event').textContent));
-refresh();
-setInterval(() => { if (!document.hidden) refresh(); }, 15_000);
+if (!preview) {
+  refresh();
+  setInterval(() => { if (!document.hidden) refresh(); }, 15_000);
+}
