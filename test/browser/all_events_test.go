@@ -9,6 +9,9 @@ import (
 	"image"
 	"image/color"
 	"image/png"
+	"io"
+	"net/http"
+	"net/http/httptest"
 	"testing"
 
 	"github.com/chromedp/chromedp"
@@ -56,15 +59,14 @@ func TestOneShopForAllEvents(t *testing.T) {
 	ada.until("see the image and no link", `picture.naturalWidth > 0 && !buy.href`)
 	ada.auditShopPage("preview")
 
-	// The hold is made through the API, so that this test does not depend on how tickets are chosen.
 	demo.addYardEvent(t, "jazz", `,"open":true,"room":"demo"`)
 	open("/events/jazz", "#how", "Pick your tickets")
 	ada.auditShopPage("event")
 	ada.do("get in line", click("#buy"), visible("#choose"))
 	ada.until("reach the event's checkout", `location.pathname === '/buy/demo/jazz/'`)
-	ada.until("hold both tickets", `window.held ??= import('/assets/hold.js').then((hold) =>
-		hold.take('jazz', {items: [{area: 'PIT'}, {area: 'PIT'}]})), localStorage.hold_of_jazz !== undefined`)
-	ada.do("reload", chromedp.Reload(), visible("#buyer"))
+	more := click(`#areas [data-step="1"]`)
+	ada.do("hold both tickets", more, more, click("#picked-hold"), visible("#buyer"))
+	ada.until("store the hold for its event", `localStorage.hold_of_jazz !== undefined`)
 	ada.submitOrder()
 	ada.payAndAwaitTickets()
 	ada.until("see the order's event, and release the slot", `!localStorage.hold_of_jazz &&
@@ -85,8 +87,21 @@ func TestOneShopForAllEvents(t *testing.T) {
 	// The list is cached for a few seconds.
 	for _, path := range []string{"/events", "/"} {
 		ada.until("see the event at "+path, `fetch('`+path+`').then((r) => r.text()).then((html) => {
-			if (html.includes('<mark>Sold out')) window.listed = true; }), window.listed === true`)
+			window.listed ||= html.includes('<mark>Sold out'); }), window.listed === true`)
 		open(path, ".events", "Yard jazz")
 		ada.auditShopPage("list" + path[1:])
 	}
+}
+
+func TestShopWithoutEvents(t *testing.T) {
+	api := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		_, _ = io.WriteString(w, `{"events":[]}`)
+	}))
+	defer api.Close()
+	site := httptest.NewServer(startSiteProxy(t, "--all-events", "--api", api.URL))
+	defer site.Close()
+	ada := newFan(t, startChromium(t), "no events", 390)
+	ada.do("open the shop", chromedp.Navigate(site.URL))
+	ada.expectText(".empty", "Nothing is on sale right now")
+	ada.auditShopPage("empty list")
 }

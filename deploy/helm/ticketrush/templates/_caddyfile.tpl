@@ -69,6 +69,9 @@
 		{{- with $room.event }}
 		event {{ . }}
 		{{- end }}
+		{{- if not (or $edge.upstream (contains "event_path" (default "" $room.options))) }}
+		event_path /buy/{{ $room.name }}/*
+		{{- end }}
 		{{- with $room.options }}
 		{{ trim . | replace "\n" "\n\t\t" }}
 		{{- end }}
