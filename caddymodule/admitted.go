@@ -140,6 +140,10 @@ func (w *siteWriter) processHeaders(status int) {
 			w.room.log.Warn("failed to release the slot; it stays taken until the pass expires", zap.Error(err))
 		}
 	}
+	if name := h.Get("Wr-Room"); name != "" && name != w.room.roomName {
+		return // the headers are for another room in front of the same site
+	}
+	h.Del("Wr-Room")
 	command, pressure := popHeader(h, "Wr-Command"), popHeader(h, "Wr-Pressure")
 	if pressure != "" {
 		w.reportPressure(pressure)

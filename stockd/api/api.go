@@ -103,6 +103,8 @@ type Config struct {
 	InternalKey    string
 	// Origins lists the origins whose scripts may call the buyers' operations (CORS), such as https://www.example.com.
 	Origins []string
+	// ShopURL is the public URL of the shop for all events, or empty. GET /v1/me returns it.
+	ShopURL string
 	// Dial connects to another node's API; nil means a plain connection.
 	Dial func(ctx context.Context, network, addr string) (net.Conn, error)
 	// Now is the clock; nil means time.Now.

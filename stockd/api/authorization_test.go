@@ -41,6 +41,7 @@ GET    /v1/events/{ev}/seller/pages/{page}         yes    yes   yes    yes yes  
 GET    /v1/sellers/{organiser}                     401    401   401    yes yes       403        403     403  403  403     yes  403   401   401
 PUT    /v1/sellers/{organiser}                     401    401   401    yes yes       403        403     403  403  403     yes  403   401   401
 GET    /v1/events/{ev}/picture                     yes    yes   yes    yes yes       yes        yes     yes  yes  yes     yes  yes   yes   yes
+POST   /v1/events/{ev}/previews                    401    401   401    yes yes       403        403     403  403  403     yes  403   401   401
 POST   /v1/events/{ev}/codes                       401    401   401    yes yes       403        403     403  403  403     yes  403   401   401
 GET    /v1/events/{ev}/codes                       401    401   401    yes yes       403        403     403  403  403     yes  403   401   401
 GET    /v1/events/{ev}/codes/{batch}               401    401   401    yes yes       403        403     403  403  403     yes  403   401   401

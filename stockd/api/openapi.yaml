@@ -132,7 +132,7 @@ paths:
       tags: [catalog]
       summary: Get an event.
       description: Includes only the ticket types and prices that the caller may see.
-      parameters: [{$ref: '#/components/parameters/IfNoneMatch'}, {$ref: '#/components/parameters/SaleCode'}]
+      parameters: [{$ref: '#/components/parameters/IfNoneMatch'}, {$ref: '#/components/parameters/SaleCode'}, {$ref: '#/components/parameters/Preview'}]
       responses:
         '200':
           description: The event. A draft with an opening time is shown too, so that a countdown can be drawn; any other needs an API key, or the token of one of its orders or tickets.
@@ -175,6 +175,7 @@ paths:
       summary: Get an event's image.
       parameters:
         - {name: v, in: query, description: The value in the event's `picture` URL. It makes the response cacheable., schema: {type: string}}
+        - $ref: '#/components/parameters/Preview'
       responses:
         '200':
           description: The image.
@@ -275,6 +276,35 @@ paths:
           content: {application/json: {schema: {$ref: '#/components/schemas/SellerProfile'}}}
         '412': {$ref: '#/components/responses/StaleVersion'}
         '428': {$ref: '#/components/responses/PreconditionRequired'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        default: {$ref: '#/components/responses/Refused'}
+
+  /v1/events/{ev}/previews:
+    parameters: [{$ref: '#/components/parameters/EventPath'}]
+    post:
+      operationId: createPreview
+      tags: [catalog]
+      summary: Create a link that shows the event's page in the included shop, even for a draft.
+      description: The link expires after a day, or with the API key. It cannot hold or buy tickets.
+      security: [{apiKey: [organiser]}]
+      parameters: [{$ref: '#/components/parameters/IdempotencyKey'}]
+      requestBody:
+        content:
+          application/json:
+            schema: {type: object, additionalProperties: false}
+            example: {}
+      responses:
+        '201':
+          description: The link.
+          content:
+            application/json:
+              schema:
+                type: object
+                additionalProperties: false
+                required: [path, expires_at]
+                properties:
+                  path: {type: string, description: Append it to the `shop_url` of /v1/me.}
+                  expires_at: {type: string, format: date-time}
         '404': {$ref: '#/components/responses/NotFound'}
         default: {$ref: '#/components/responses/Refused'}
 
@@ -2210,6 +2240,7 @@ paths:
                   name: {type: string}
                   person: {type: string}
                   roles: {type: array, description: Its roles and those that they include., items: {type: string}}
+                  shop_url: {type: string, description: 'The public URL of the shop for all events, if the node has that setting.'}
                   organiser: {type: string}
         '401': {$ref: '#/components/responses/Unauthorized'}
         default: {$ref: '#/components/responses/Refused'}
@@ -3029,6 +3060,7 @@ components:
         the holder's own token ends when the key is revoked or expires.
 
   parameters:
+    Preview: {name: preview, in: query, description: The token in a preview's path. It gives access to a draft., schema: {type: string}}
     SheetFormat: {name: format, in: query, description: 'csv and xlsx are files for spreadsheets, with amounts in major units.', schema: {type: string, enum: [json, csv, xlsx], default: json}}
     SheetLocale: {name: locale, in: query, description: 'Of csv: the setting of the spreadsheet that opens it, as de-DE.', schema: {type: string}}
     OrderWait:

@@ -30,6 +30,7 @@ func (s *server) eventRoutes() []route {
 		{http.MethodPatch, "/v1/events/{ev}", s.events.ChangeEvent, withKey, operate.withDryRun()},
 		{http.MethodGet, "/v1/events", s.events.ListEvents, nil, browse},
 		{http.MethodGet, "/v1/events/{ev}/picture", s.events.GetPicture, nil, browse},
+		{http.MethodPost, "/v1/events/{ev}/previews", s.events.CreatePreview, withKey, operate},
 		{http.MethodPost, "/v1/events/{ev}/codes", s.events.CreateCodes, withKey, operate.withDryRun()},
 		{http.MethodGet, "/v1/events/{ev}/codes", s.events.ListCodeBatches, withKey, operate},
 		{http.MethodGet, "/v1/events/{ev}/codes/{batch}", s.events.GetCodes, withKey, operate},

@@ -96,7 +96,8 @@ func newServer(cfg Config) *server {
 
 // addResources creates the handlers of each resource.
 func (s *server) addResources(cfg Config) {
-	s.admin = admin.New(s.Shared, admin.Config{Node: cfg.Node, Access: cfg.Access, SteerRoom: cfg.SteerRoom})
+	s.admin = admin.New(s.Shared, admin.Config{Node: cfg.Node, Access: cfg.Access, SteerRoom: cfg.SteerRoom,
+		ShopURL: cfg.ShopURL})
 	s.events = events.New(s.Shared, events.Config{Node: cfg.Node, Orders: cfg.Orders, Mail: cfg.Mail,
 		IssueCode: cfg.IssueCode, RoomState: cfg.RoomState, RefundWindow: cfg.RefundWindow})
 	s.holds = holds.New(s.Shared, holds.Config{Node: cfg.Node, AccountRequired: cfg.AccountRequired,

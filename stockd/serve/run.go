@@ -61,7 +61,7 @@ func run(ctx context.Context, c config.Config, s config.Secrets, log *slog.Logge
 		RefundWindow:   orders.refundWindow,
 		KeepAccess:     time.Duration(c.KeepAccess),
 		ReadsPerSecond: c.ReadsPerSecond, WritesPerSecond: c.WritesPerSecond, StreamsMax: c.StreamsMax,
-		TrustedProxies: c.Proxies(), InternalKey: s.Internal, Origins: c.Origins,
+		TrustedProxies: c.Proxies(), InternalKey: s.Internal, Origins: c.Origins, ShopURL: c.ShopURL,
 		Dial: n.Dialer(100 * time.Millisecond).DialContext,
 		Gate: rooms.gate, GateBegan: rooms.began,
 	}

@@ -106,7 +106,8 @@ func (f *fan) submitOrder() {
 func (f *fan) payAndAwaitTickets() {
 	f.t.Helper()
 	f.do("pay", click(`button[value="success"]`), visible(".ticket img"))
-	f.until("have released the slot", `performance.getEntriesByType('resource').some((r) => r.name.endsWith('/release'))`)
+	f.until("have released the slot",
+		`performance.getEntriesByType('resource').some((r) => new URL(r.name).pathname === '/release')`)
 }
 
 // startFan runs a rush of one fan who wants two seats. The returned function waits for its end.

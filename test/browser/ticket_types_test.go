@@ -64,7 +64,7 @@ func texts(f *fan, selector string) []string {
 
 func testBestAvailableTypes(t *testing.T, shop demoInfo, ada *fan) {
 	ada.do("open the site", chromedp.Navigate(shop.Site+"/"))
-	ada.expectText("#from", "adult from €15.00, child from €5.00, reduced from €25.00")
+	ada.expectText("#from", "adult from €15.00 · child from €5.00 · reduced from €25.00")
 	ada.auditScreens("what the club costs")
 	ada.do("open the shop", chromedp.Navigate(shop.Site+"/buy/"), visible("#best"))
 	ada.expectText("#cats", "€50.00 Front")
