@@ -81,9 +81,9 @@ test-containers: need-root postgres build ## Validate the Compose file and the H
 	tools=$$(scripts/need-container-tools.sh) && PATH="$$tools:$$PATH" \
 		$(GO) test -tags deploy -count=1 -parallel 4 $(TEST_FLAGS) ./test/containers
 
-browser-walk: postgres build ## Run two browser tests: from the queue to the ticket, and the edge's live page.
+browser-walk: postgres build ## Run three browser tests: from the queue to the ticket, from a new event to the door, and the edge's live page.
 	chromium=$$(scripts/need-chromium.sh) && axe=$$(scripts/need-axe.sh) && CHROMIUM="$$chromium" AXE="$$axe" \
-		$(GO) test -tags browser -count=1 -run '^Test(QueueToTicket|LivePageOfEdge)$$' ./test/browser
+		$(GO) test -tags browser -count=1 -run '^Test(QueueToTicket|SaleToDoor|LivePageOfEdge)$$' ./test/browser
 
 screenshot: ## Run the same test and write the README's image, docs/images/demo.png.
 	SCREENSHOT="$(CURDIR)/docs/images/demo.png" $(MAKE) browser-walk

@@ -2,6 +2,6 @@
 // gate and staff pages.
 //
 // The tests have the build tag browser. They need the built programs and take many minutes, so `make test` omits them.
-// `make browser` installs their dependencies and runs them all; `make browser-walk` runs only TestQueueToTicket. Most
+// `make browser` installs their dependencies and runs them all; `make browser-walk` runs those of CI. Most
 // assertions are about what a user sees: headings, buttons and URLs.
 package browser
