@@ -37,8 +37,6 @@ type SessionLedger interface {
 	StaffSessionsPrune(ctx context.Context, now time.Time, apiKey uuid.UUID, keep int32) error
 }
 
-var _ SessionLedger = (*ledger.DB)(nil)
-
 // SessionToken returns the request's bearer token, and reports whether it is that of a staff session.
 func SessionToken(r *http.Request) (string, bool) {
 	token, ok := BearerToken(r)

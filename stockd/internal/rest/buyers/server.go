@@ -8,7 +8,6 @@ import (
 
 	"github.com/google/uuid"
 
-	"ticketrush/ledger"
 	"ticketrush/ledger/db"
 	"ticketrush/stockd/contact"
 	"ticketrush/stockd/internal/rest"
@@ -21,8 +20,6 @@ type store interface {
 		most int32) ([]db.BuyersPageRow, error)
 	BuyerTotals(ctx context.Context, event int32) (db.BuyerTotalsRow, error)
 }
-
-var _ store = (*ledger.DB)(nil)
 
 // Server handles requests about an event's buyers.
 type Server struct {

@@ -19,7 +19,8 @@ export async function confirmCancellation(event) {
     element('p', {}, element('b', {}, orders ? `This refunds ${count(orders, 'order')}, ${money(amount, currency)}. `
       : 'There are no paid orders to refund. '),
     orders > 0 && (event.goods ? 'That includes orders that you have shipped.' : 'All tickets become void.')),
-    reasonField({required: true, help: 'Buyers read it.'}), check('I know that this is final', 'sure', {required: true}));
+    reasonField({required: true, help: 'Buyers read it.'}),
+    check('I know that this is final', 'sure', {required: true}));
 }
 
 /**
