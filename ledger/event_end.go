@@ -43,13 +43,15 @@ func (l *DB) EventCancel(ctx context.Context, event stock.EventID, mass uuid.UUI
 // start. A zero RefundsUntil keeps the current deadline for self-service refunds.
 type EventTimes struct {
 	StartsAt, EndsAt, SalesUntil, RefundsUntil time.Time
+	Message                                    string // for the mail to the buyers, which is sent if the start changes
 }
 
 // EventPostpone moves an event to another date. The again result is true if the event already had these times. Errors:
 // ErrNotFound, ErrEventCancelled, ErrEventHeld.
 func (l *DB) EventPostpone(ctx context.Context, event stock.EventID, to EventTimes) (again bool, err error) {
-	code, err := l.Queries.EventPostpone(ctx, int32(event), to.StartsAt, nullTime(to.RefundsUntil),
-		nullTime(to.EndsAt), nullTime(to.SalesUntil))
+	code, err := l.Queries.EventPostpone(ctx, db.EventPostponeParams{Event: int32(event), StartsAt: to.StartsAt,
+		RefundsUntil: nullTime(to.RefundsUntil), EndsAt: nullTime(to.EndsAt), SalesUntil: nullTime(to.SalesUntil),
+		Message: to.Message})
 	switch {
 	case err != nil:
 		return false, err

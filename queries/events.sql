@@ -5,8 +5,9 @@ SELECT ledger.event_cancel(sqlc.arg(event)::int, sqlc.arg(mass)::uuid, sqlc.arg(
     sqlc.arg(now)::timestamptz)::int;
 
 -- name: EventPostpone :one
-SELECT ledger.event_move(sqlc.arg(event)::int, sqlc.arg(starts_at)::timestamptz, sqlc.narg(refunds_until)::timestamptz,
-                          sqlc.narg(ends_at)::timestamptz, sqlc.narg(sales_until)::timestamptz)::int;
+SELECT ledger.event_reschedule(sqlc.arg(event)::int, sqlc.arg(starts_at)::timestamptz,
+    sqlc.narg(refunds_until)::timestamptz, sqlc.narg(ends_at)::timestamptz, sqlc.narg(sales_until)::timestamptz,
+    sqlc.arg(message)::text)::int;
 
 -- name: EventRecognise :one
 SELECT ledger.event_recognise(sqlc.arg(event)::int, sqlc.arg(now)::timestamptz)::int;

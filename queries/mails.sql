@@ -14,7 +14,8 @@ SELECT ledger.mail_again(@id::uuid, @order_id::uuid, @asker::text, @order_max::i
 SELECT EXISTS (SELECT 1 FROM ledger.mails WHERE id = @id)::boolean;
 
 -- Leases the most urgent due mail. outdated is true if its event has a later notice, and rush if 50 orders have queued
--- their tickets in the last ten seconds.
+-- their tickets in the last ten seconds. former_start is the start before the first postponement that the buyer has not
+-- been told of, in Unix seconds, or 0.
 -- name: MailLease :one
 UPDATE ledger.mails m SET tries = m.tries + 1, due_at = now() + make_interval(secs => @seconds::float8)
  WHERE m.id = (SELECT x.id FROM ledger.mails x WHERE x.state = 'queued' AND x.due_at <= now()
@@ -23,6 +24,11 @@ RETURNING m.id, m.order_id, m.tries, m.reason, extract(epoch FROM now() - m.queu
     coalesce((SELECT n.kind FROM ledger.mail_notices n WHERE n.id = m.notice), 'tickets')::text AS kind,
     coalesce((SELECT r.reason FROM ledger.mail_notices n JOIN ledger.mass_refunds r ON r.event = n.event
                WHERE n.id = m.notice), '')::text AS why_cancelled,
+    coalesce((SELECT n.message FROM ledger.mail_notices n WHERE n.id = m.notice), '')::text AS message,
+    coalesce((SELECT floor(extract(epoch FROM n.former_start)) FROM ledger.mail_notices n WHERE n.id = (
+        SELECT min(u.notice) FROM (SELECT x.notice, max(x.notice) FILTER (WHERE x.state = 'sent') OVER () AS told
+                                     FROM ledger.mails x WHERE m.notice IS NOT NULL AND x.order_id = m.order_id) u
+         WHERE u.notice > coalesce(u.told, 0))), 0)::bigint AS former_start,
     EXISTS (SELECT 1 FROM ledger.mail_notices n JOIN ledger.mail_notices l ON l.event = n.event AND l.id > n.id
              WHERE n.id = m.notice)::boolean AS outdated,
     (m.asker IS NOT NULL)::boolean AS asked,

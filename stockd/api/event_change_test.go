@@ -79,7 +79,7 @@ func TestTerms(t *testing.T) {
 		{"conflict", reportsConflicts}, {"refunds", keepsRefunds},
 		{"hidden types", hidesTypes}, {"uses", countsUses},
 		{"dates", expiresAndRevokesCodes}, {"bad codes", rejectsInvalidCodes},
-		{"allocations", opensAllocations}, {"fail-over", keepsPrices},
+		{"days", limitsTypesToDays}, {"allocations", opensAllocations}, {"fail-over", keepsPrices},
 	} {
 		t.Run(step.name, func(t *testing.T) { c.t = t; step.run(t, c) })
 	}

@@ -78,6 +78,7 @@ func TestMail(t *testing.T) {
 	run("again", mailTest.resend)
 	run("lost", mailTest.lost)
 	run("notices", mailTest.notices)
+	run("days", mailTest.dayTickets)
 	run("erased", mailTest.erased)
 	run("before", mailTest.beforeMailWasOn)
 	run("killed", mailTest.killed)

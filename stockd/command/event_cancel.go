@@ -142,6 +142,7 @@ type eventPostpone struct {
 	SalesUntil   timeFlag `placeholder:"TIME" help:"The new end of the sale. Default: shifted by as much as the start."`
 	RefundsUntil timeFlag `placeholder:"TIME" help:"Deadline for refunds requested by buyers."`
 	Reason       string   `help:"Reason to record in the audit log."`
+	Message      string   `help:"Message to the buyers, for the mail about the new start."`
 	DryRun       bool     `help:"Validate and show the result without changing anything."`
 }
 
@@ -158,6 +159,9 @@ func (e *eventPostpone) Run(ctx context.Context, con console) error {
 	body := map[string]any{"starts_at": e.StartsAt}
 	if e.Reason != "" {
 		body["reason"] = e.Reason
+	}
+	if e.Message != "" {
+		body["message"] = e.Message
 	}
 	for name, at := range map[string]timeFlag{"ends_at": e.EndsAt, "sales_until": e.SalesUntil,
 		"refunds_until": e.RefundsUntil} {

@@ -37,7 +37,7 @@ type eventChange struct {
 	Limit        map[string]int    `placeholder:"BY=N" help:"Ticket limit per tid (visitor), account or document; 0 means unlimited."`
 	HoldTTL      *int              `name:"hold-ttl-s" placeholder:"N" help:"TTL of a new hold, in seconds."`
 	MaxHoldTTL   *int              `name:"max-hold-ttl-s" placeholder:"N" help:"Maximum TTL of a hold including extensions, in seconds."`
-	settingFlags
+	eventflags.SettingFlags
 	eventflags.TaxFlags
 	Reason string `help:"Reason to record in the audit log."`
 	DryRun bool   `help:"Validate and show the result without changing anything."`
@@ -97,7 +97,7 @@ func (con console) printNotes(warnings []string, dry bool) {
 
 // requestBody returns the fields of the change request, except for prices.
 func (e *eventChange) requestBody() (map[string]any, error) {
-	change := e.fields()
+	change := e.Fields()
 	set := func(name string, value any, named bool) {
 		if named {
 			change[name] = value

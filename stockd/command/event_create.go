@@ -15,6 +15,7 @@ import (
 
 	"ticketrush/client/shop"
 	"ticketrush/stockd/command/failure"
+	"ticketrush/stockd/internal/eventflags"
 	"ticketrush/stockd/textfile"
 )
 
@@ -25,7 +26,7 @@ type eventCreate struct {
 	Open   bool   `help:"Put the event on sale immediately."`
 	DryRun bool   `help:"Validate and show the result without changing anything."`
 	Goods  bool   `help:"Create a sale of goods from a table with the columns sku, quantity, price and optionally name, fee, tax and tax rate."`
-	settingFlags
+	eventflags.SettingFlags
 
 	Sheet eventFlags `embed:"" group:"With a seat map or a table of SKUs"`
 }
@@ -96,7 +97,7 @@ func (e *eventCreate) print(con console, ev *shop.Event) error {
 // body merges the command's flags into the JSON object in text. It copies all other values verbatim, because decoding
 // numbers as floats could change them.
 func (e *eventCreate) body(text []byte) (json.RawMessage, error) {
-	members := e.fields()
+	members := e.Fields()
 	if e.Chart != "" {
 		members["chart"] = e.Chart
 	}

@@ -14,27 +14,6 @@ import (
 	"ticketrush/stockd/internal/stocklist"
 )
 
-// settingFlags holds the flags that event create and event change share.
-type settingFlags struct {
-	Holds            *string `enum:"public,key" placeholder:"WHO" help:"Who may hold: public, or key for API keys only."`
-	ExternalInvoices *bool   `negatable:"" help:"Issue invoices for externally paid orders."`
-	ExternalMail     *bool   `negatable:"" help:"Mail the tickets of externally paid orders."`
-}
-
-// fields returns the request fields of the flags that were given.
-func (f *settingFlags) fields() map[string]any {
-	fields := map[string]any{}
-	if f.Holds != nil {
-		fields["holds"] = *f.Holds
-	}
-	for name, on := range map[string]*bool{"external_invoices": f.ExternalInvoices, "external_mail": f.ExternalMail} {
-		if on != nil {
-			fields[name] = *on
-		}
-	}
-	return fields
-}
-
 // fromStockList creates a sale of goods from a table of SKUs and the command's flags.
 func (e *eventCreate) fromStockList(ctx context.Context, con console, file []byte) error {
 	f := &e.Sheet
@@ -57,7 +36,7 @@ func (e *eventCreate) fromStockList(ctx context.Context, con console, file []byt
 		return failure.ByMisuse(err)
 	}
 	con.printNotes(warnings, false)
-	maps.Copy(body, e.fields())
+	maps.Copy(body, e.Fields())
 	body["open"], body["stock"] = e.Open, items
 	api, err := e.client()
 	if err != nil {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"strings"
 	"text/tabwriter"
 	"time"
 
@@ -39,6 +40,11 @@ func printEventDetails(ev *shop.Event, to io.Writer) error {
 	}
 	for _, a := range ev.Access {
 		fmt.Fprintf(out, "type %s\topen to: %s\n", a.Type, a.Access)
+	}
+	for _, name := range ev.Types {
+		if days := ev.Days[name]; len(days) > 0 {
+			fmt.Fprintf(out, "type %s\tvalid on: %s\n", name, strings.Join(days, ", "))
+		}
 	}
 	if ev.Limits.Tid > 0 {
 		fmt.Fprintf(out, "per visitor\tat most %d %s\n", ev.Limits.Tid, stockNoun(ev, "tickets"))

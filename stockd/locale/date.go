@@ -50,6 +50,13 @@ func (l Language) Date(t time.Time) string {
 	return strings.Replace(t.Format(c.date), "{month}", strings.Fields(c.months)[t.Month()-1], 1)
 }
 
+// Day formats the weekday and date of t in its time zone: "Thursday, 18 February 2027".
+func (l Language) Day(t time.Time) string {
+	c := calendars[l.OrEnglish()]
+	layout := c.full[:strings.LastIndexByte(strings.TrimSuffix(c.full, "{time}"), '}')+1]
+	return strings.NewReplacer("{day}", strings.Fields(c.days)[t.Weekday()], "{date}", l.Date(t)).Replace(layout)
+}
+
 // Time formats the time of day of t in its time zone: "20:00".
 func (l Language) Time(t time.Time) string {
 	// Only Arabic has a 12-hour clock.
@@ -61,7 +68,7 @@ func (l Language) Time(t time.Time) string {
 func (l Language) DateTime(t time.Time) string {
 	c := calendars[l.OrEnglish()]
 	parts := strings.NewReplacer("{day}", strings.Fields(c.days)[t.Weekday()], "{date}", l.Date(t), "{time}", l.Time(t))
-	return parts.Replace(c.full) + " " + zoneName(t)
+	return parts.Replace(c.full) + " " + ZoneName(t)
 }
 
 // When formats an event's start time in its own time zone. It appends the end if the event lasts more than a day.
@@ -72,10 +79,21 @@ func (l Language) When(begin, end time.Time) string {
 	return l.DateTime(begin) + " – " + l.DateTime(end.In(begin.Location()))
 }
 
-// zoneName returns the time zone's IANA abbreviation, such as CET, or an offset such as UTC-03:00 if it has none.
-func zoneName(t time.Time) string {
+// ZoneName returns the time zone's IANA abbreviation, such as CET, or an offset such as UTC-03:00 if it has none.
+func ZoneName(t time.Time) string {
 	if name, _ := t.Zone(); name != "" && !strings.ContainsAny(name[:1], "+-") {
 		return name
 	}
 	return t.Format("UTC-07:00")
+}
+
+// ZoneNames maps the offsets from UTC that t's time zone has in the seasons around t, such as "+01:00", to their
+// names. With it, a browser can name the zone as ZoneName does.
+func ZoneNames(t time.Time) map[string]string {
+	names := map[string]string{}
+	for months := -12; months <= 3; months += 3 {
+		at := t.AddDate(0, months, 0)
+		names[at.Format("-07:00")] = ZoneName(at)
+	}
+	return names
 }

@@ -32,14 +32,41 @@ type Letter struct {
 	RefundsUntil                         string // empty if the buyer cannot request a refund
 	Reason                               string // why the event was cancelled
 
+	EventURL string       // the event's page in the shop; may be empty
+	Picture  *paper.Image // the event's; may be nil
+	Seller   Seller
+
+	Move    Move   // of a postponement
+	Message string // the organiser's, about a postponement
+
 	Seats   []Seat // the seats that the buyer still has
 	Unnamed int    // number of seats that need a holder's name before they get a code
 	Given   int    // number of tickets transferred to others
 	Files   []File
 }
 
-// Seat holds the seat label and the holder's name of one ticket.
-type Seat struct{ Place, Holder string }
+// Seat holds the seat label and the holder's name of one ticket, and its days if they differ from Letter.When.
+type Seat struct{ Place, Holder, Days string }
+
+// Move holds an event's start before and after a postponement. It is zero if the former start is unknown.
+type Move struct {
+	From, To Moment
+	SameDay  bool
+}
+
+// Moment is a formatted date, and a time of day with its zone.
+type Moment struct{ Date, Time string }
+
+// NewMove formats a postponement in the time zone of the new start. It returns the zero Move for equal times.
+func NewMove(l locale.Language, from, to time.Time) Move {
+	if from.Equal(to) {
+		return Move{}
+	}
+	format := func(t time.Time) Moment { return Moment{l.Day(t), l.Time(t) + " " + locale.ZoneName(t)} }
+	m := Move{From: format(from.In(to.Location())), To: format(to)}
+	m.SameDay = m.From.Date == m.To.Date
+	return m
+}
 
 // File is an attachment.
 type File struct {
@@ -51,13 +78,17 @@ type File struct {
 func Sample(kind string, l locale.Language) *Letter {
 	starts := time.Date(2030, time.June, 21, 20, 0, 0, 0, time.UTC)
 	seat := func(number string) string { return paper.Place{Section: "A", Row: "12", Number: number}.Line(l) }
-	return &Letter{
+	letter := &Letter{
 		Kind: kind, Language: l, To: "buyer@example.org", Name: "Sample Buyer", Number: "1b6d5f0c2a11", Secret: "sample",
 		Total: l.Money(17700, "EUR"), Event: "Sample concert", Venue: "Sample hall", When: l.DateTime(starts),
 		Doors:        paper.Texts.Text(l, "doors", "time", l.Time(starts.Add(-time.Hour))),
 		RefundsUntil: l.DateTime(starts.AddDate(0, 0, -7)), Reason: "Sample reason",
-		Seats: []Seat{{seat("7"), "Sample Buyer"}, {seat("8"), ""}},
+		Seats: []Seat{{Place: seat("7"), Holder: "Sample Buyer"}, {Place: seat("8")}},
 	}
+	if kind == Postponed {
+		letter.Move, letter.Message = NewMove(l, starts.AddDate(0, 0, -14), starts), "Sample message"
+	}
+	return letter
 }
 
 // view is the data passed to an email template: a Letter and the translated sentences that apply to it.
@@ -66,6 +97,9 @@ type view struct {
 	Sender, Shop, Link              string
 	Subject, Heading, Intro, Button string
 	Notes, Hints                    []string // important notices, and the small print
+	Contact                         string   // the seller's name and addresses on one line
+	Legal                           []link   // the seller's legal pages
+	LogoWidth, PictureWidth         int      // in CSS pixels; 0 without the image
 }
 
 // translate returns the text for a translation key in the email's language.
@@ -94,6 +128,10 @@ func (v *view) setTexts(t translate) {
 		v.addNote(v.Given > 0, t("tickets.given"))
 	case Postponed:
 		v.Intro = t("postponed.intro")
+		if v.Move.SameDay {
+			v.Subject, v.Heading, v.Intro = t("retimed.subject", "n", len(v.Seats)), t("retimed.heading"), t("retimed.intro")
+		}
+		v.addNote(v.Message != "", t("postponed.message", "message", v.Message))
 		v.addNote(v.RefundsUntil != "", t("postponed.refund", "date", v.RefundsUntil))
 		v.addNote(v.Given > 0, t("tell_friends"))
 	case Cancelled:

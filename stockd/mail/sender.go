@@ -14,6 +14,8 @@ import (
 	"github.com/google/uuid"
 	gomail "github.com/wneessen/go-mail"
 	"golang.org/x/net/idna"
+
+	"ticketrush/stockd/ticket/paper"
 )
 
 // Sender holds a deployment's mail settings and builds its messages.
@@ -49,20 +51,28 @@ func (s *Sender) message(id uuid.UUID, l *Letter) (*gomail.Msg, error) {
 	if err != nil {
 		return nil, err
 	}
-	content, err := s.Templates.Render(l, s.From.Name, s.Shop)
+	from := s.from(l)
+	content, err := s.Templates.Render(l, from.Name, s.Shop)
 	if err != nil {
 		return nil, err
 	}
 	m := gomail.NewMsg(gomail.WithNoDefaultUserAgent())
-	m.FromMailAddress(s.From)
+	m.FromMailAddress(from)
 	m.ToMailAddress(to)
-	m.ReplyToMailAddress(s.ReplyTo)
+	m.ReplyToMailAddress(s.replyTo(l))
 	m.Subject(escapeEncodedWords(content.Subject))
 	m.SetMessageIDWithValue(id.String() + s.From.Address[strings.LastIndexByte(s.From.Address, '@'):])
 	m.SetGenHeader("Auto-Submitted", "auto-generated")
 	m.SetGenHeader(gomail.HeaderContentLang, string(l.Language))
 	m.SetBodyString(gomail.TypeTextPlain, content.Text)
 	m.AddAlternativeString(gomail.TypeTextHTML, content.HTML)
+	embed := func(name string, img *paper.Image) {
+		if img != nil && strings.Contains(content.HTML, "cid:"+name) {
+			m.EmbedReadSeeker(name, bytes.NewReader(img.JPEG), gomail.WithFileContentType("image/jpeg"))
+		}
+	}
+	embed(logoFile, l.Seller.Logo)
+	embed(pictureFile, l.Picture)
 	for _, f := range l.Files {
 		m.AttachReadSeeker(f.Name, bytes.NewReader(f.Body), gomail.WithFileContentType(gomail.ContentType(f.Type)))
 	}

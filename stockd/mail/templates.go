@@ -13,6 +13,7 @@ import (
 	text "text/template"
 
 	"ticketrush/stockd/locale"
+	"ticketrush/stockd/ticket/paper"
 )
 
 //go:embed templates
@@ -49,6 +50,7 @@ func (t *Templates) Render(l *Letter, sender, shop string) (c Content, err error
 func (t *Templates) view(l Letter, sender, shop string) *view {
 	v := &view{Letter: &l, Sender: sender, Shop: shop, Link: shop + "/o/?lang=" + string(l.Language) + "#" + l.Secret}
 	v.setTexts(t.translator(&l))
+	v.setSeller(t.translator(&l))
 	v.Subject = strings.Join(strings.Fields(v.Subject), " ")
 	return v
 }
@@ -107,6 +109,8 @@ func (t *Templates) validateLayout(name string) error {
 		for _, language := range locale.All {
 			full := *Sample(kind, language)
 			full.Unnamed, full.Given, full.Desk, full.Organiser = 1, 1, true, "sample"
+			full.EventURL, full.Picture = "https://example.org/events/sample", &paper.Image{Width: 1, Height: 1}
+			full.Seller = Seller{Name: "Sample seller", TermsURL: full.EventURL, Logo: full.Picture}
 			letters := []Letter{full, {Kind: kind, Language: language, Secret: full.Secret}}
 			for i := 0; language == locale.English && i < min(len(organisers), organisersMax); i++ {
 				full.Organiser = organisers[i]

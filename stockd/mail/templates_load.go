@@ -102,8 +102,20 @@ func (t *Templates) replace(name, path string, builtIn map[string]locale.Text) e
 			return err
 		}
 	}
-	maps.Copy(t.texts[locale.Language(language)], texts)
+	current := t.texts[locale.Language(language)]
+	inheritRetimed(texts, current)
+	maps.Copy(current, texts)
 	return nil
+}
+
+// inheritRetimed applies an operator's own wording for a new date also to a new time, unless that has its own.
+func inheritRetimed(texts, builtIn map[string]locale.Text) {
+	for _, part := range []string{"subject", "heading", "intro"} {
+		own := texts["postponed."+part]
+		if own != nil && texts["retimed."+part] == nil && !maps.Equal(own, builtIn["postponed."+part]) {
+			texts["retimed."+part] = own
+		}
+	}
 }
 
 var placeholder = regexp.MustCompile(`\{+[^{}]*\}+`)

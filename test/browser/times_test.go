@@ -28,14 +28,14 @@ func TestTimeZonesAndSaleEnd(t *testing.T) {
 	ann := newFan(t, chromium, "Ann in New York", 390)
 	ann.do("be in New York", command(emulation.SetTimezoneOverride,
 		emulation.SetTimezoneOverrideParams{TimezoneID: "America/New_York"}), chromedp.Navigate(shop.Site+"/"))
-	ann.expectText("#when", "at 8:00 PM GMT+2 to ")
+	ann.expectText("#when", "at 8:00 PM CEST to ")
 	ann.expectText("#when", "July 4")
 	ann.expectText("#state", "Until ")
-	ann.expectText("#state", "GMT+")
+	ann.expectText("#state", " CE")
 	ann.auditShopPage("a sale that ends soon")
 	ann.buy(shop, 1)
-	ann.expectText(".ticket .when", "at 8:00 PM GMT+2")
-	ann.expectText(".return .hint", "12:00 PM GMT+2")
+	ann.expectText(".ticket .when", "at 8:00 PM CEST")
+	ann.expectText(".return .hint", "12:00 PM CEST")
 	ann.auditScreens("a ticket for another time zone")
 
 	ann.do("look at the sale", chromedp.Navigate(shop.Site+"/buy/"), visible("#best"))

@@ -1,18 +1,14 @@
 package catalog
 
 import (
-	"time"
-
 	"ticketrush/internal/ticketdays"
+	"ticketrush/internal/venuetime"
 )
 
 // Schedule returns the times that determine the event's days.
 func (e *Event) Schedule() ticketdays.Schedule {
-	location, err := time.LoadLocation(e.TimeZone)
-	if err != nil {
-		location = time.UTC
-	}
-	return ticketdays.Schedule{Start: e.StartsAt, End: e.EndsAt, DoorsBefore: e.About.DoorsBefore, Location: location}
+	return ticketdays.Schedule{Start: e.StartsAt, End: e.EndsAt, DoorsBefore: e.About.DoorsBefore,
+		Location: venuetime.Location(e.TimeZone)}
 }
 
 // DaysOfType returns the days to which a ticket type is limited, or the empty set if it is valid throughout.

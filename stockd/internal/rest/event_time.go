@@ -4,6 +4,7 @@ import (
 	"regexp"
 	"time"
 
+	"ticketrush/internal/venuetime"
 	"ticketrush/stockd/order"
 )
 
@@ -21,13 +22,7 @@ func IsTimeZone(name string) bool {
 }
 
 // Location returns the time zone of the event's venue, or UTC if none is set.
-func (ev *Event) Location() *time.Location {
-	location, err := time.LoadLocation(ev.TimeZone)
-	if err != nil {
-		return time.UTC
-	}
-	return location
-}
+func (ev *Event) Location() *time.Location { return venuetime.Location(ev.TimeZone) }
 
 // FormatLocal formats t in the venue's time zone, including the zone.
 func (ev *Event) FormatLocal(t time.Time) string {

@@ -30,6 +30,7 @@ type Entry struct {
 	Title, Venue, Description string
 	Starts                    time.Time
 	Ends                      time.Time // zero if unknown
+	AllDay                    bool      // only the dates of Starts and Ends count, and that of Ends is excluded
 	Cancelled                 bool
 	// Organizer is an e-mail address. Calendars accept updates only from the organizer of the original entry.
 	Organizer, OrganizerName string
@@ -53,10 +54,15 @@ func (e *Entry) File(now time.Time) []byte {
 	event := file.AddEvent(e.UID)
 	event.SetDtStampTime(now)
 	event.SetSequence(e.Sequence)
-	event.SetStartAt(e.Starts)
-	if e.Ends.After(e.Starts) {
+	switch {
+	case e.AllDay:
+		event.SetAllDayStartAt(e.Starts)
+		event.SetAllDayEndAt(e.Ends)
+	case e.Ends.After(e.Starts):
+		event.SetStartAt(e.Starts)
 		event.SetEndAt(e.Ends)
-	} else {
+	default:
+		event.SetStartAt(e.Starts)
 		event.SetProperty(ics.ComponentPropertyDuration, defaultDuration)
 	}
 	var params []ics.PropertyParameter

@@ -20,8 +20,9 @@ var style string
 var Texts = locale.MustLoad(files, "locales/LANG.json")
 
 var pages = template.Must(template.New("").Funcs(template.FuncMap{
-	"t":     Texts.Text,
-	"style": func() template.CSS { return template.CSS(style) },
+	"t":          Texts.Text,
+	"style":      func() template.CSS { return template.CSS(style) },
+	"brandStyle": brandStyle,
 	// The SVG contains none of the code's text, so it is safe as HTML.
 	"draw": func(kind Symbology, code string) (template.HTML, error) {
 		svg, err := SVG(kind, code)

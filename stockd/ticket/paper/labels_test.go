@@ -92,7 +92,7 @@ func renderPDF(t *testing.T, l locale.Language, name string, write func(time.Tim
 	if !bytes.Contains(document, []byte("/Lang ("+l+")")) {
 		t.Errorf("%s: the %s does not declare its language", l, name)
 	}
-	if left := pdftest.Left(t, document); left > 200 != (l == "ar") {
+	if left := pdftest.Left(t, document); left > 100 != (l == "ar") {
 		t.Errorf("%s: the %s begins %.0f points from the left", l, name, left)
 	}
 	return document

@@ -189,7 +189,8 @@ func TestHTMLHasScannableCodes(t *testing.T) {
 
 var (
 	pdfStream = regexp.MustCompile(`(?s)stream\r?\n(.*?)\r?\nendstream`)
-	pdfRect   = regexp.MustCompile(`(?m)^([\d.]+) ([\d.]+) ([\d.]+) -([\d.]+) re f$`)
+	pdfRect   = regexp.MustCompile(`(?m)^(\d+) (\d+) (\d+) 1 re$`)
+	pdfGrid   = regexp.MustCompile(`(?m)^q ([\d.]+) 0 0 -[\d.]+ ([\d.]+) ([\d.]+) cm$`)
 )
 
 // cropped returns the drawn area with a margin, because the Aztec reader expects a centred code.
@@ -205,7 +206,7 @@ func (c canvas) cropped() image.Image {
 	return c.SubImage(box.Inset(-30))
 }
 
-// rasterizePDF draws the black rectangles of each page as an image, at 4 pixels per point.
+// rasterizePDF draws the code of each page as an image, at 4 pixels per point.
 func rasterizePDF(t *testing.T, document []byte) (pages []image.Image) {
 	t.Helper()
 	for _, stream := range pdfStream.FindAllSubmatch(document, -1) {
@@ -222,8 +223,10 @@ func rasterizePDF(t *testing.T, document []byte) (pages []image.Image) {
 			continue
 		}
 		c := newCanvas(596, 842, 4)
+		grid := pdfGrid.FindStringSubmatch(string(text))
+		cell, left, top := number(t, grid[1]), number(t, grid[2]), 842-number(t, grid[3])
 		for _, m := range found {
-			c.fill(number(t, string(m[1])), 842-number(t, string(m[2])), number(t, string(m[3])), number(t, string(m[4])))
+			c.fill(left+cell*number(t, string(m[1])), top+cell*number(t, string(m[2])), cell*number(t, string(m[3])), cell)
 		}
 		pages = append(pages, c.cropped())
 	}

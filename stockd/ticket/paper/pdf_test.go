@@ -24,7 +24,8 @@ func twentyTickets() paper.Tickets {
 // print.
 func TestTicketShowsAllFields(t *testing.T) {
 	t.Parallel()
-	ticket := paper.Ticket{ID: "tkt_1", Order: "be1aa0c6f2c4", Event: "Rock 🎸 Night", Venue: "東京ドーム", When: "Saturday",
+	ticket := paper.Ticket{ID: "tkt_0198f7f5-7f3c-7c52-9c1d-e3d66e2eca2c", Order: "be1aa0c6f2c4", Price: "€32.10",
+		Event: "Rock 🎸 Night", Venue: "東京ドーム", When: "Saturday",
 		Section: "مسرح", Seat: "Row 12, seat 7", Space: "Wheelchair space",
 		Type: "adult", Holder: "ณัฐ", Note: "Come early.", Code: code}
 	doc := paper.Tickets{Title: "test", Kind: paper.QR, Tickets: []paper.Ticket{ticket}}
@@ -36,9 +37,10 @@ func TestTicketShowsAllFields(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	text := strings.ReplaceAll(pdftest.Pages(t, document)[0], "\n", " ")
+	text := strings.Join(strings.Fields(pdftest.Pages(t, document)[0]), " ")
 	for onPage, inPDF := range map[string]string{
-		"tkt_1": "Ticket tkt_1", "be1aa0c6f2c4": "Order be1aa0c6f2c4", "Rock 🎸 Night": "Rock Night", "東京ドーム": "東京ドーム",
+		"e3d66e2eca2c": "Ticket number e3d66e2eca2c", "€32.10": "adult · €32.10",
+		"be1aa0c6f2c4": "Order be1aa0c6f2c4", "Rock 🎸 Night": "Rock Night", "東京ドーム": "東京ドーム",
 		"Saturday": "Saturday", "مسرح": "حرسم",
 		"Row 12, seat 7": "Row 12, seat 7", "Wheelchair space": "Wheelchair space", "adult": "adult",
 		"ณัฐ": "see the page to print", "Come early.": "Come early.",

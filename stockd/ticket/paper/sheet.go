@@ -21,10 +21,18 @@ type sheet struct {
 	*pdf.Document
 	lang locale.Language
 	y    float64
+	// shaped caches texts, because the pages of an order repeat most of them.
+	shaped map[textKey]pdf.Text
+}
+
+type textKey struct {
+	text  string
+	style pdf.Style
+	width float64
 }
 
 func newSheet(l locale.Language, title string, made time.Time) *sheet {
-	s := &sheet{Document: pdf.New(title, made), lang: l, y: bottom}
+	s := &sheet{Document: pdf.New(title, made), lang: l, y: bottom, shaped: map[textKey]pdf.Text{}}
 	s.Language, s.RightToLeft = string(l.OrEnglish()), l.Dir() == "rtl"
 	return s
 }
@@ -55,11 +63,40 @@ type textBlock struct {
 func (s *sheet) layout(p paragraph, width, scale float64) textBlock {
 	p.style.Size *= scale
 	p.above *= scale
+	key := textKey{p.text, p.style, width}
+	if text, ok := s.shaped[key]; ok {
+		return textBlock{p, text}
+	}
 	text := s.Set(p.text, p.style, width)
 	if text.Height == 0 && strings.TrimSpace(p.text) != "" {
 		text = s.Set(s.translate("unprintable"), p.style, width)
 	}
+	s.shaped[key] = text
 	return textBlock{p, text}
+}
+
+// column is a stack of paragraphs.
+type column struct {
+	blocks []textBlock
+	height float64
+}
+
+// layoutColumn stacks the paragraphs that are not empty.
+func (s *sheet) layoutColumn(width, scale float64, text ...paragraph) (c column) {
+	for _, p := range text {
+		if p.text != "" {
+			l := s.layout(p, width, scale)
+			c.blocks, c.height = append(c.blocks, l), c.height+l.above+l.Height
+		}
+	}
+	return c
+}
+
+func (s *sheet) drawColumn(c column, x, y float64) {
+	for _, l := range c.blocks {
+		s.draw(l, x, y+l.above)
+		y += l.above + l.Height
+	}
 }
 
 func (s *sheet) draw(l textBlock, x, y float64) {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"net/http"
+	"strings"
 	"time"
 
 	"ticketrush/ledger"
@@ -16,12 +17,16 @@ type cancellationBody struct {
 	Reason rest.Text `json:"reason"`
 }
 
+// messageMax is the maximum number of characters in the message to the buyers about a postponement.
+const messageMax = 1000
+
 type postponementBody struct {
 	StartsAt     *time.Time `json:"starts_at"`
 	EndsAt       *time.Time `json:"ends_at,omitempty"`
 	SalesUntil   *time.Time `json:"sales_until,omitempty"`
 	RefundsUntil *time.Time `json:"refunds_until,omitempty"`
 	Reason       rest.Text  `json:"reason,omitempty"`
+	Message      rest.Text  `json:"message,omitempty"`
 }
 
 // CancellationDoc is the JSON form of an event's cancellation and the progress of its mass refund.
@@ -170,6 +175,7 @@ func (s *Server) planPostponement(ev *rest.Event,
 			f[i].Detail += " A postponement does not move refunds_until: send it too."
 		}
 	}
+	to.Message = strings.TrimSpace(b.Message.CheckLength("/message", 0, messageMax, &f))
 	if b.Reason.CheckLength("/reason", 0, rest.ReasonMax, &f); len(f) > 0 {
 		return to, next, problem.Validation(f...)
 	}
@@ -205,6 +211,10 @@ func (s *Server) PostponeEvent(w http.ResponseWriter, r *http.Request) error {
 	}
 	warnings := s.changeWarnings(ev, &next, &EventChangeBody{StartsAt: body.StartsAt})
 	if dry {
+		if to.Message != "" && (s.Mail == nil || to.StartsAt.Equal(ev.StartsAt)) {
+			warnings = append(warnings, "The message will not be sent: buyers get it only if mail is enabled and the start "+
+				"changes.")
+		}
 		return s.writeChange(w, &next, nil, warnings)
 	}
 	made, again, err := s.Node.PostponeEvent(r.Context(), ev.Number, to)

@@ -1,6 +1,7 @@
 package events
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"net/http"
@@ -11,6 +12,7 @@ import (
 	"ticketrush/ledger"
 	"ticketrush/stockd/internal/rest"
 	"ticketrush/stockd/internal/rest/problem"
+	"ticketrush/stockd/locale"
 	"ticketrush/stockd/node"
 	"ticketrush/stockd/stock"
 )
@@ -63,6 +65,8 @@ type eventDoc struct {
 
 	admissionDoc
 
+	ZoneNames map[string]string `json:"time_zone_names,omitempty"`
+
 	BoxOfficeState string `json:"box_office_state"`
 	BoxOfficeUntil string `json:"box_office_until,omitempty"`
 
@@ -91,6 +95,9 @@ func (s *Server) eventDoc(ev *rest.Event) eventDoc {
 	}
 	if !doc.Goods {
 		doc.Chart, doc.Mail = rest.PrefixChart+ev.ChartID.String(), s.Mail != nil
+	}
+	if ev.TimeZone != "" {
+		doc.ZoneNames = locale.ZoneNames(cmp.Or(ev.StartsAt, s.Now()).In(ev.Location()))
 	}
 	doc.Capacity, doc.Unsold = totalCapacity(ev)
 	doc.admissionDoc = newAdmissionDoc(ev)

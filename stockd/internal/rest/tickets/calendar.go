@@ -40,11 +40,19 @@ func (s *Server) GetCalendar(w http.ResponseWriter, r *http.Request) error {
 func (s *Server) calendarOf(ev *rest.Event, order uuid.UUID, tickets []ledger.Ticket, l locale.Language) mail.File {
 	places := make([]string, 0, len(tickets))
 	for _, t := range tickets {
-		places = append(places, ev.PrintedSeat(t.Seat).Line(l))
+		place := ev.PrintedSeat(t.Seat).Line(l)
+		if days := daysOf(ev, t); days != 0 {
+			when, _ := printedTimes(ev, days, rest.PrintOptions{Lang: l})
+			place += " · " + when
+		}
+		places = append(places, place)
 	}
 	entry := calendar.Entry{
 		UID: rest.HashID("calendar", order[:]).String(), Sequence: int(ev.Version), Title: ev.Name, Venue: ev.Venue,
 		Description: strings.Join(places, "\n"), Starts: ev.StartsAt, Ends: ev.EndsAt, Cancelled: !ev.CancelledAt.IsZero(),
+	}
+	if dates := datesOf(ev, daysOf(ev, tickets...)); len(dates) > 0 {
+		entry.AllDay, entry.Starts, entry.Ends = true, dates[0], dates[len(dates)-1].AddDate(0, 0, 1)
 	}
 	entry.Organizer, entry.OrganizerName = s.MailFrom.Address, cmp.Or(s.MailFrom.Name, ev.Organiser)
 	return mail.File{Name: calendarFile, Type: entry.MediaType(), Body: entry.File(s.Now())}

@@ -15,6 +15,7 @@ import (
 // Node lists the methods of the node and its ledger that this package calls.
 type Node interface {
 	CurrentEvent(ctx context.Context, id stock.EventID) (*node.Event, error)
+	PictureGet(ctx context.Context, event stock.EventID, digest string) ([]byte, error)
 }
 
 // Orders lists the methods of order.Service that this package calls.

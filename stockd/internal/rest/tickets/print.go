@@ -45,7 +45,13 @@ func (s *Server) GetTicketFile(w http.ResponseWriter, r *http.Request) error {
 	}
 	s.AuditRead(r, by, "ticket.print", m[1], m[2])
 	if m[2] == "pdf" || m[2] == "html" {
-		return s.printTickets(w, m[2], "/v1/tickets/"+m[1], p, ev, rules, []ledger.Ticket{*ticket})
+		o, err := s.Orders.Get(r.Context(), ticket.OrderID)
+		if err != nil {
+			return err
+		}
+		doc := Printout(ev, rules, []ledger.Ticket{*ticket}, p)
+		addPrices(&doc, &o, []ledger.Ticket{*ticket})
+		return s.writePrintout(w, r, m[2], "/v1/tickets/"+m[1]+".pdf"+p.Format, ev, doc)
 	}
 	if rest.IsVoid(ticket) {
 		return &order.TicketRefused{Why: ledger.ChangeVoid}
@@ -98,13 +104,20 @@ func (s *Server) printOrder(w http.ResponseWriter, r *http.Request, form string)
 	}
 	tickets := slices.DeleteFunc(s.visibleTickets(r, o.Tickets), func(t ledger.Ticket) bool { return rest.IsVoid(&t) })
 	s.AuditRead(r, s.OrderCredential(r, key, o.ID), "ticket.print", rest.PrefixOrder+o.ID.String(), form)
-	return s.printTickets(w, form, "/v1/orders/"+rest.PrefixOrder+o.ID.String()+"/tickets", p, ev, o.Rules, tickets)
+	doc := Printout(ev, o.Rules, tickets, p)
+	addPrices(&doc, &o.Order, tickets)
+	return s.writePrintout(w, r, form, "/v1/orders/"+rest.PrefixOrder+o.ID.String()+"/tickets.pdf"+p.Format, ev, doc)
 }
 
-func (s *Server) printTickets(w http.ResponseWriter, form, at string, p rest.PrintOptions, ev *rest.Event,
-	rules ledger.TicketRules, tickets []ledger.Ticket) error {
-	doc := Printout(ev, rules, tickets, p)
-	doc.PDFAt = at + ".pdf" + p.Format
+// writePrintout adds the event's branding to doc, and sends it as "pdf" or "html".
+func (s *Server) writePrintout(w http.ResponseWriter, r *http.Request, form, pdfPath string, ev *rest.Event,
+	doc paper.Tickets) error {
+	brand, err := s.brandingOf(r.Context(), ev)
+	if err != nil {
+		return err
+	}
+	brand.applyToTickets(&doc)
+	doc.PDFAt = pdfPath
 	if form == "pdf" {
 		body, err := doc.PDF(s.Now())
 		return rest.WriteDocument(w, "application/pdf", "tickets.pdf", body, err)
@@ -116,9 +129,9 @@ func (s *Server) printTickets(w http.ResponseWriter, form, at string, p rest.Pri
 // Printout returns the printable document for tickets of ev.
 func Printout(ev *rest.Event, rules ledger.TicketRules, tickets []ledger.Ticket, p rest.PrintOptions) paper.Tickets {
 	doc := paper.Tickets{Language: p.Lang, Title: ev.Name, Kind: p.Code}
-	when, doors := ev.PrintedDate(p), doorsText(ev, p)
 	for i := range tickets {
 		t := &tickets[i]
+		when, doors := printedTimes(ev, daysOf(ev, *t), p)
 		out := paper.Ticket{
 			ID: rest.PrefixTicket + t.ID.String(), Order: rest.OrderNumber(t.OrderID), Event: ev.Name, Venue: ev.Venue,
 			When:  when,
@@ -134,6 +147,20 @@ func Printout(ev *rest.Event, rules ledger.TicketRules, tickets []ledger.Ticket,
 		doc.Tickets = append(doc.Tickets, out)
 	}
 	return doc
+}
+
+// addPrices adds what the buyer paid to the Printout of the tickets. The recipient of a transfer does not see it.
+func addPrices(doc *paper.Tickets, o *ledger.Order, tickets []ledger.Ticket) {
+	for i := range tickets {
+		at := slices.IndexFunc(o.Lines, func(l ledger.Line) bool { return l.Seat == tickets[i].Seat })
+		if at < 0 || tickets[i].Transferred {
+			continue
+		}
+		doc.Tickets[i].Price = paper.Texts.Text(doc.Language, "paid.free")
+		if total := o.Lines[at].Face + o.Lines[at].Fee + o.Lines[at].Tax; total > 0 {
+			doc.Tickets[i].Price = doc.Language.Money(total, o.Currency)
+		}
+	}
 }
 
 // doorsText returns the translated text for the time at which the doors open. It includes the date if they open on an

@@ -28,6 +28,7 @@ type Document struct {
 	setter  *typesetter
 	pages   []*page
 	subsets []*subset
+	images  []*Image
 	root    *element
 	current *element // parent of the next element
 	marked  bool     // inside a marked-content sequence
@@ -123,6 +124,9 @@ func (d *Document) Frame(x, y, width, height float64) {
 // Draw draws t on the current page with its top left corner at (x, y). Lines are right-aligned if the text or the
 // document is right-to-left.
 func (d *Document) Draw(t Text, x, y float64) {
+	content := &d.page().content
+	content.WriteString("q " + t.style.Colour.operators() + "\n")
+	defer content.WriteString("Q\n")
 	for i, l := range t.lines {
 		left := x
 		if t.rightToLeft || d.RightToLeft {
@@ -138,7 +142,7 @@ func (d *Document) drawLine(t Text, l line, x, y float64) {
 		number, from := d.subsetOf(run.Face, t.style)
 		stroke := "0 Tr"
 		if t.style.Bold && !from.typeface.bold {
-			stroke = fmt.Sprintf("2 Tr %.2f w 0 G", t.style.Size/40)
+			stroke = fmt.Sprintf("2 Tr %.2f w", t.style.Size/40)
 		}
 		fmt.Fprintf(content, "BT /F%d %g Tf %s 1 0 0 1 %.2f %.2f Tm [", number, t.style.Size*float64(run.Size)/64/em, stroke,
 			x/point, (PageHeight-y)/point)

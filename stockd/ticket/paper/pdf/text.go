@@ -15,6 +15,7 @@ type Style struct {
 	// Sentence makes the text use the document's base direction. Otherwise the direction is inferred from the first
 	// letter, which may belong to a name in another script.
 	Sentence bool
+	Colour   Colour
 }
 
 // em is the font size used for shaping. It is 1000 because PDF measures advances in thousandths of an em.

@@ -10,7 +10,10 @@ import (
 )
 
 // writer collects the objects of a PDF file, numbered from 1.
-type writer struct{ objects []string }
+type writer struct {
+	objects []string
+	packer  *zlib.Writer // reused, because it allocates about 1 MB
+}
 
 // reserve allocates the number of an object that is filled in later.
 func (w *writer) reserve() int {
@@ -27,9 +30,9 @@ func (w *writer) add(object string) int {
 // stream adds a compressed stream object with the given extra dictionary entries, and returns its object number.
 func (w *writer) stream(data []byte, entries string) int {
 	var packed bytes.Buffer
-	z := zlib.NewWriter(&packed)
-	_, _ = z.Write(data) // writing to a buffer cannot fail
-	_ = z.Close()
+	w.packer.Reset(&packed)
+	_, _ = w.packer.Write(data) // writing to a buffer cannot fail
+	_ = w.packer.Close()
 	return w.add(fmt.Sprintf("<</Filter /FlateDecode /Length %d %s>>\nstream\n%s\nendstream",
 		packed.Len(), entries, packed.Bytes()))
 }
@@ -64,17 +67,20 @@ func textString(text string) string { return "<FEFF" + hexUTF16(text) + ">" }
 
 // Bytes finishes the document and returns the PDF file. The document cannot be used afterwards.
 func (d *Document) Bytes() []byte {
-	var w writer
+	w := writer{packer: zlib.NewWriter(nil)}
 	catalog, pages, structure := w.reserve(), w.reserve(), w.reserve()
-	var fonts, kids strings.Builder
+	var fonts, images, kids strings.Builder
 	for i, s := range d.subsets {
 		fmt.Fprintf(&fonts, "/F%d %d 0 R ", i, w.font(s))
 	}
+	for i, img := range d.images {
+		fmt.Fprintf(&images, "/I%d %d 0 R ", i, w.image(img))
+	}
 	numbers := make([]int, len(d.pages))
 	for i, p := range d.pages {
-		numbers[i] = w.add(fmt.Sprintf("<</Type /Page /Parent %d 0 R /MediaBox [0 0 %.2f %.2f] /Resources <</Font <<%s>>>> "+
-			"/Contents %d 0 R /StructParents %d /Tabs /S>>",
-			pages, PageWidth/point, PageHeight/point, &fonts, w.stream(p.content.Bytes(), ""), i))
+		numbers[i] = w.add(fmt.Sprintf("<</Type /Page /Parent %d 0 R /MediaBox [0 0 %.2f %.2f] /Resources <</Font <<%s>> "+
+			"/XObject <<%s>>>> /Contents %d 0 R /StructParents %d /Tabs /S>>",
+			pages, PageWidth/point, PageHeight/point, &fonts, &images, w.stream(p.content.Bytes(), ""), i))
 		fmt.Fprintf(&kids, "%d 0 R ", numbers[i])
 	}
 	w.objects[pages-1] = fmt.Sprintf("<</Type /Pages /Kids [%s] /Count %d>>", &kids, len(d.pages))

@@ -75,7 +75,7 @@ func Pages(t testing.TB, document []byte) []string {
 func Left(t testing.TB, document []byte) float64 {
 	t.Helper()
 	for _, o := range object.FindAllSubmatch(document, -1) {
-		if !stream.Match(o[2]) {
+		if !bytes.HasPrefix(o[2], []byte("<</Filter /FlateDecode ")) {
 			continue
 		}
 		if found := position.FindStringSubmatch(inflate(t, string(o[2]))); found != nil {
@@ -91,7 +91,7 @@ func Lowest(t testing.TB, document []byte) float64 {
 	t.Helper()
 	low := math.Inf(1)
 	for _, o := range object.FindAllSubmatch(document, -1) {
-		if !stream.Match(o[2]) {
+		if !bytes.HasPrefix(o[2], []byte("<</Filter /FlateDecode ")) {
 			continue
 		}
 		for _, run := range textRun.FindAllStringSubmatch(inflate(t, string(o[2])), -1) {

@@ -1,13 +1,15 @@
 // Prices by category and ticket type: the editor, and the tab that changes those of an event.
+import {DayPicker, datesBetween} from './days.js';
 import {element, fill, div, button, card, hint, table} from './dom.js';
 import {form, field, check, choice, dialog, grid, wrong} from './form.js';
-import {accessWords, cost, howToWrite, major, minorOf, money} from './format.js';
+import {accessWords, clockOf, cost, howToWrite, major, minorOf, money, zoneOf} from './format.js';
 import {review} from './sale.js';
 import {computeTax, enteredAmounts, parseRate, rateHelp} from './tax.js';
 
 const parts = {face: 'Price', fee: 'Fee', tax: 'Tax'};
 const rateParts = {tax_rate: 'Tax rate', fee_tax_rate: 'Tax rate of the fee'};
 const same = (a) => (b) => a.category === b.category && a.type === b.type;
+const daysOf = ({days = {}}, type) => (Object.hasOwn(days, type) ? days[type] : []);
 
 /** A price of a response as the editor would send it. */
 function requestOf(price) {
@@ -19,6 +21,7 @@ function requestOf(price) {
 /** A table of prices for each ticket type. It is part of a form; currency returns the currency of the moment. */
 export class PriceEditor {
   #types = [];
+  #dates = [];
   #list = div('types');
   #taxFields = grid(
     field('Tax rate of all prices', 'all_tax_rate', {inputMode: 'decimal', help: 'In percent, such as 19 or 7,5'}),
@@ -27,16 +30,24 @@ export class PriceEditor {
   #forAll = [...this.#taxFields.querySelectorAll('input')];
   root = div('stack', this.#taxFields, this.#list, div('buttons', button('Add a ticket type', () => this.#ask())));
 
-  constructor({categories, types, prices = [], access = [], goods}, currency) {
+  constructor(event, currency) {
+    const {categories, types, prices = [], access = [], goods} = event;
+    this.showDays(...[event.starts_at, event.ends_at].map((at) => clockOf(at, zoneOf(event))));
     if (goods) this.root.lastChild.remove(); // a sale of goods has one type
     Object.assign(this, {categories, currency, goods});
     for (const [k, part] of [...Object.keys(rateParts), 'tax_included'].entries()) {
       const [value, ...others] = new Set(prices.map((p) => requestOf(p)[part]));
       if (value !== undefined && !others.length) this.#forAll[k][part in rateParts ? 'value' : 'checked'] = value;
     }
-    for (const type of types) this.#add(type, prices, access.find((a) => a.type === type)?.access);
+    for (const type of types) this.#add(type, prices, access.find((a) => a.type === type)?.access, daysOf(event, type));
     for (const [k, control] of this.#forAll.entries()) control.oninput = () => this.#setAll(k);
     this.root.oninput = () => this.total();
+  }
+
+  /** Offers the days between two local times to each ticket type. */
+  showDays(start, end) {
+    this.#dates = datesBetween(start, end);
+    for (const {days} of this.#types) days.show(this.#dates);
   }
 
   #ask() {
@@ -48,7 +59,7 @@ export class PriceEditor {
       field('Name', 'type', {required: true, maxLength: 200, help: 'For example child, member or press'}));
   }
 
-  #add(type, prices, value) {
+  #add(type, prices, value, dates = []) {
     const n = this.#types.length;
     const rows = this.categories.map((category, i) => {
       const price = prices.find(same({category, type}));
@@ -64,9 +75,11 @@ export class PriceEditor {
       return {category, type, inputs, rates, included, tax: element('span'), total: element('b')};
     });
     const who = choice('Who may buy it', `access-${n}`, Object.entries(accessWords), {value});
-    this.#types.push({type, rows, who: who.querySelector('select')});
+    const days = new DayPicker(dates.map((date) => this.#dates.indexOf(date)));
+    days.show(this.#dates);
+    this.#types.push({type, rows, days, who: who.querySelector('select')});
     this.#list.append(element('div', {className: 'type', role: 'group', ariaLabel: type},
-      !this.goods && div('heading', element('h3', {}, type), who),
+      !this.goods && div('heading', element('h3', {}, type), who), days.root,
       table(`Prices of ${type}`, [this.goods ? 'SKU' : 'Category', '#Price', '#Fee', '#Tax %', '#Fee tax %', 'Included',
         '#Tax', '#Buyers pay'], rows.map((r) => [r.category, r.inputs[0], r.inputs[1], ...r.rates,
         element('label', {className: 'check'}, r.included), [r.inputs[2], r.tax], r.total]))));
@@ -110,7 +123,7 @@ export class PriceEditor {
     }
   }
 
-  /** The prices in minor units, and the types that have one, with their access. Throws for what is no amount. */
+  /** The prices in minor units, and the types that have one, with access and days. Throws for a bad amount. */
   read() {
     const rows = this.#types.flatMap((t) => t.rows);
     for (const {name, value, disabled} of rows.flatMap((r) => r.rates)) {
@@ -122,7 +135,9 @@ export class PriceEditor {
     const prices = rows.map((r) => this.#price(r)).filter(Boolean);
     if (!prices.length) throw wrong('face-0-0', 'Give at least one price; 0 makes a ticket free.');
     const used = this.#types.filter((t) => prices.some((p) => p.type === t.type));
-    return {prices, types: used.map((t) => t.type), access: used.map((t) => ({type: t.type, access: t.who.value}))};
+    const days = used.map((t) => [t.type, t.days.read()]).filter(([, dates]) => dates.length);
+    return {prices, types: used.map((t) => t.type), access: used.map((t) => ({type: t.type, access: t.who.value})),
+      days: days.length ? Object.fromEntries(days) : undefined};
   }
 }
 
@@ -130,7 +145,8 @@ export function pricesTab(page) {
   const {event} = page;
   const editor = new PriceEditor(event, () => event.currency);
   const action = () => {
-    const {prices, types, access} = editor.read();
+    const terms = editor.read();
+    const {prices, types, access} = terms;
     const changed = prices.flatMap((p) => {
       const was = event.prices.find(same(p));
       if (was && JSON.stringify(requestOf(was)) === JSON.stringify(p)) return [];
@@ -141,8 +157,10 @@ export function pricesTab(page) {
       access: access.filter((a) => a.access !== (event.access?.find((b) => b.type === a.type)?.access ?? 'everybody')),
       prices: changed,
       remove_prices: event.prices.filter((p) => !prices.some(same(p))).map(({category, type}) => ({category, type})),
+      days: Object.fromEntries(types.map((type) => [type, daysOf(terms, type)])
+        .filter(([type, dates]) => String(dates) !== String(daysOf(event, type)))),
     };
-    return review(page, Object.fromEntries(Object.entries(change).filter(([, list]) => list.length)));
+    return review(page, Object.fromEntries(Object.entries(change).filter(([, list]) => Object.keys(list).length)));
   };
   return card(`Prices in ${event.currency}`,
     hint('The fee is added to the price, and so is the tax unless it is included.',

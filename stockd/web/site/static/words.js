@@ -1,5 +1,6 @@
 // Money, times and problems as text in the page's language.
 import {locale, t} from './text.js';
+import {zoneName} from './zone.js';
 
 export {number} from './text.js';
 
@@ -42,7 +43,8 @@ export const time = (date) => new Date(date).toLocaleTimeString(locale, timeForm
 /** A date in the venue's time zone, with the zone. `event` is the event's document. */
 export function day(iso, event, parts = dayFormat) {
   if (!iso) return '';
-  const format = (timeZone) => new Date(iso).toLocaleString(locale, {...parts, timeZone});
+  const format = (timeZone) => new Date(iso).toLocaleString(locale, {...parts, timeZone, timeZoneName: undefined})
+    + (parts.timeZoneName ? ` ${zoneName(iso, timeZone, event?.time_zone_names)}` : '');
   try { return format(event?.time_zone || 'UTC'); } catch { return format('UTC'); } // a browser may not know the zone
 }
 
