@@ -62,17 +62,28 @@ func (q *Queries) EventCancel(ctx context.Context, event int32, mass uuid.UUID, 
 }
 
 const EventPostpone = `-- name: EventPostpone :one
-SELECT ledger.event_move($1::int, $2::timestamptz, $3::timestamptz,
-                          $4::timestamptz, $5::timestamptz)::int
+SELECT ledger.event_reschedule($1::int, $2::timestamptz,
+    $3::timestamptz, $4::timestamptz, $5::timestamptz,
+    $6::text)::int
 `
 
-func (q *Queries) EventPostpone(ctx context.Context, event int32, startsAt time.Time, refundsUntil sql.NullTime, endsAt sql.NullTime, salesUntil sql.NullTime) (int32, error) {
+type EventPostponeParams struct {
+	Event        int32
+	StartsAt     time.Time
+	RefundsUntil sql.NullTime
+	EndsAt       sql.NullTime
+	SalesUntil   sql.NullTime
+	Message      string
+}
+
+func (q *Queries) EventPostpone(ctx context.Context, arg EventPostponeParams) (int32, error) {
 	row := q.db.QueryRowContext(ctx, EventPostpone,
-		event,
-		startsAt,
-		refundsUntil,
-		endsAt,
-		salesUntil,
+		arg.Event,
+		arg.StartsAt,
+		arg.RefundsUntil,
+		arg.EndsAt,
+		arg.SalesUntil,
+		arg.Message,
 	)
 	var column_1 int32
 	err := row.Scan(&column_1)

@@ -116,6 +116,11 @@ RETURNING m.id, m.order_id, m.tries, m.reason, extract(epoch FROM now() - m.queu
     coalesce((SELECT n.kind FROM ledger.mail_notices n WHERE n.id = m.notice), 'tickets')::text AS kind,
     coalesce((SELECT r.reason FROM ledger.mail_notices n JOIN ledger.mass_refunds r ON r.event = n.event
                WHERE n.id = m.notice), '')::text AS why_cancelled,
+    coalesce((SELECT n.message FROM ledger.mail_notices n WHERE n.id = m.notice), '')::text AS message,
+    coalesce((SELECT floor(extract(epoch FROM n.former_start)) FROM ledger.mail_notices n WHERE n.id = (
+        SELECT min(u.notice) FROM (SELECT x.notice, max(x.notice) FILTER (WHERE x.state = 'sent') OVER () AS told
+                                     FROM ledger.mails x WHERE m.notice IS NOT NULL AND x.order_id = m.order_id) u
+         WHERE u.notice > coalesce(u.told, 0))), 0)::bigint AS former_start,
     EXISTS (SELECT 1 FROM ledger.mail_notices n JOIN ledger.mail_notices l ON l.event = n.event AND l.id > n.id
              WHERE n.id = m.notice)::boolean AS outdated,
     (m.asker IS NOT NULL)::boolean AS asked,
@@ -131,13 +136,16 @@ type MailLeaseRow struct {
 	AgeSeconds   float64
 	Kind         string
 	WhyCancelled string
+	Message      string
+	FormerStart  int64
 	Outdated     bool
 	Asked        bool
 	Rush         bool
 }
 
 // Leases the most urgent due mail. outdated is true if its event has a later notice, and rush if 50 orders have queued
-// their tickets in the last ten seconds.
+// their tickets in the last ten seconds. former_start is the start before the first postponement that the buyer has not
+// been told of, in Unix seconds, or 0.
 func (q *Queries) MailLease(ctx context.Context, seconds float64) (MailLeaseRow, error) {
 	row := q.db.QueryRowContext(ctx, MailLease, seconds)
 	var i MailLeaseRow
@@ -149,6 +157,8 @@ func (q *Queries) MailLease(ctx context.Context, seconds float64) (MailLeaseRow,
 		&i.AgeSeconds,
 		&i.Kind,
 		&i.WhyCancelled,
+		&i.Message,
+		&i.FormerStart,
 		&i.Outdated,
 		&i.Asked,
 		&i.Rush,

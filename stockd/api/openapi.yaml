@@ -3807,6 +3807,7 @@ components:
         sales_until: {type: string, format: date-time, description: 'Missing: it moves as far as the start.'}
         refunds_until: {type: string, format: date-time, description: 'Until when buyers may give their tickets back; missing: as before.'}
         reason: {type: string, description: For the list of changes., maxLength: 500}
+        message: {type: string, description: 'Plain text for the mail to the buyers, which is sent if the start changes.', maxLength: 1000}
       example: {starts_at: '2027-05-01T19:30:00Z', refunds_until: '2027-04-01T00:00:00Z'}
 
     Event:
@@ -3853,6 +3854,7 @@ components:
         organiser: {type: string}
         description: {type: string}
         picture: {type: string, description: The path of the picture.}
+        time_zone_names: {type: object, description: 'The names that tickets and mails print for the time zone, by offset from UTC, such as +01:00 for CET.', additionalProperties: {type: string}}
         doors_at: {$ref: '#/components/schemas/Time'}
         access: {description: 'For API keys: the types that are not open to everybody.', $ref: '#/components/schemas/TypeAccess'}
         days: {$ref: '#/components/schemas/TypeDays'}

@@ -60,7 +60,7 @@ func (e *eventCreate) fromSheet(ctx context.Context, con console, file []byte) e
 	if err := e.Sheet.addPrices(hall.Categories, body); err != nil {
 		return failure.ByMisuse(err)
 	}
-	maps.Copy(body, e.fields())
+	maps.Copy(body, e.Fields())
 	body["open"], body["categories"] = e.Open, hall.Categories
 	ev, err := eventflags.CheckEvent(ctx, api, body, e.Sheet.Slug == "")
 	if err != nil {

@@ -2,6 +2,7 @@ package mailbox
 
 import (
 	"bytes"
+	"encoding/base64"
 	"errors"
 	"fmt"
 	"io"
@@ -54,6 +55,9 @@ func (m *Mail) parse() error {
 		}
 		kind, _, _ := strings.Cut(part.Header.Get("Content-Type"), ";")
 		switch attached, ok := part.Header.(*mail.AttachmentHeader); {
+		case kind == "image/jpeg" && !ok: // an inline image, which follows the HTML that refers to it
+			m.HTML = strings.ReplaceAll(m.HTML, `"cid:`+strings.Trim(part.Header.Get("Content-Id"), "<>")+`"`,
+				`"data:image/jpeg;base64,`+base64.StdEncoding.EncodeToString(body)+`"`)
 		case ok:
 			name, _ := attached.Filename() // the name is optional
 			m.Files = append(m.Files, File{name, kind, fmt.Sprintf("/mails/%d/%d", m.ID, len(m.Files)), body})

@@ -17,13 +17,17 @@ type Config struct {
 	Door     *admission.Door
 	Contacts *contact.Book
 	MailFrom netmail.Address
+	ShopURL  string
 }
 
 // Server handles requests about tickets.
 type Server struct {
 	*rest.Shared
 	Config
+	images *imageCache
 }
 
 // New returns a Server.
-func New(shared *rest.Shared, cfg Config) *Server { return &Server{Shared: shared, Config: cfg} }
+func New(shared *rest.Shared, cfg Config) *Server {
+	return &Server{Shared: shared, Config: cfg, images: newImageCache()}
+}

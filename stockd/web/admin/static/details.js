@@ -58,16 +58,18 @@ function ending({event, again}) {
     const move = (query) => post(pathOf(event, '/postponement'), body, query);
     const action = async (v) => {
       body = {starts_at: timeIn(v, 'starts_at', zone), refunds_until: timeIn(v, 'refunds_until', zone),
-        reason: v.reason};
+        reason: v.reason, message: v.message};
       tried = await move({dry_run: true});
       if (!tried.warnings) await move();
     };
     const submit = 'Move the event';
     return await dialog({title: 'Move to another date', submit, action},
-      hint('Tickets stay valid. Doors, end and end of sales move with the start.'),
+      hint('Tickets stay valid. Doors, end, end of sales and the days of day tickets move with the start.'),
       timeField('New start', 'starts_at', {at: event.starts_at, zone, required: true}),
       timeField('Buyers may return tickets until', 'refunds_until',
-        {help: 'Empty: unchanged. Existing buyers keep a later deadline, up to the end of the event.'}), reasonField())
+        {help: 'Empty: unchanged. Existing buyers keep a later deadline, up to the end of the event.'}),
+      event.mail && field('Message to buyers', 'message', {rows: 3, maxLength: 1000,
+        help: 'Optional. Buyers get it by mail, with the old and the new start.'}), reasonField())
       && (!tried.warnings
         || dialog({title: 'Is this what you mean?', submit, action: () => move()}, warnings(tried.warnings)));
   };

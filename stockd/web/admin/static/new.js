@@ -61,6 +61,7 @@ export async function newEventPage({put, go, signal}) {
   let editor = null;
   let ready = false;
 
+  const showDays = () => editor?.showDays(f.elements.starts_at.value, f.elements.ends_at.value);
   const upload = (query) => post('/v1/charts', source.file, {stage: f.elements.stage.value, ...query});
   const read = async (from) => {
     [source, ready] = [from, false];
@@ -76,6 +77,7 @@ export async function newEventPage({put, go, signal}) {
       if (from.earlier || String(editor?.categories) !== String(hall.categories)) {
         const terms = from.earlier ?? {categories: hall.categories, types: ['adult']};
         editor = new PriceEditor(terms, () => f.elements.currency.value);
+        showDays();
         fill(prices, hint('The fee is added to the price, and so is the tax unless it is included. ',
           'A category without any price is not sold.'), editor.root);
       }
@@ -118,5 +120,6 @@ export async function newEventPage({put, go, signal}) {
         rooms))),
     card(['3. The prices', choice('Currency', 'currency', Intl.supportedValuesOf('currency'),
       {value: events.at(-1)?.currency ?? 'EUR', onchange: () => editor?.total()})], prices));
+  f.addEventListener('input', showDays);
   put(div('heading', element('h1', {}, 'New event')), f);
 }

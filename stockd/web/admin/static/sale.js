@@ -36,7 +36,7 @@ export const members = {
   name: 'Name', venue: 'Venue', description: 'Description', picture: 'Picture', state: 'State', prices: 'Price',
   starts_at: 'Start', doors_at: 'Doors', ends_at: 'End', opens_at: 'Sales start', sales_until: 'Sales end',
   refunds_until: 'Refunds until', time_zone: 'Time zone', limits: 'Limit', tid: 'visitor', access: 'Who may buy',
-  types: 'Ticket types', hold_ttl_s: 'Time to pay', max_hold_ttl_s: 'Longest hold',
+  types: 'Ticket types', hold_ttl_s: 'Time to pay', max_hold_ttl_s: 'Longest hold', days: 'Valid on',
 };
 
 function valueOf(event, member, text) {
