@@ -95,23 +95,7 @@ GRANT SELECT ON ledger.door_scans, ledger.door_undos, ledger.v_door_scans
 GRANT INSERT ON ledger.door_scans, ledger.door_undos TO ledger_checkout;
 GRANT SELECT, INSERT, UPDATE (revoked_at) ON ledger.door_links TO ledger_stockd;
 
--- Nodes of the previous release write only ledger.checkins. The trigger copies their entries, and the last statement
--- copies the existing ones. The trigger is created here, and not with the other functions, so that none is missed.
--- +goose StatementBegin
-CREATE OR REPLACE FUNCTION ledger.checkin_copy() RETURNS trigger LANGUAGE plpgsql AS $$
-BEGIN
-    INSERT INTO ledger.door_scans(event, id, ticket, seat, type, rehearsal, exit, offline, gate, at, api_key)
-        SELECT t.event, coalesce(NEW.request, gen_random_uuid()), t.id, t.seat, t.type, false, false, NEW.offline,
-               NEW.gate, NEW.at, NEW.api_key
-          FROM ledger.tickets t WHERE t.id = NEW.ticket AND NOT EXISTS (SELECT 1 FROM ledger.door_scans s
-              WHERE s.event = t.event AND NOT s.rehearsal AND s.seat = t.seat AND s.at = NEW.at AND s.ticket = t.id
-                AND s.gate = NEW.gate OFFSET 0)
-        ON CONFLICT DO NOTHING;
-    RETURN NULL;
-END $$;
--- +goose StatementEnd
-CREATE OR REPLACE TRIGGER copy AFTER INSERT ON ledger.checkins FOR EACH ROW WHEN (NEW.offline OR NOT NEW.again)
-    EXECUTE FUNCTION ledger.checkin_copy();
+-- Copies the existing entries. ledger/functions/checkin.sql copies those that older nodes write afterwards.
 INSERT INTO ledger.door_scans(event, id, ticket, seat, type, rehearsal, exit, offline, gate, at, api_key, recorded_at)
 SELECT t.event, coalesce(c.request, gen_random_uuid()), t.id, t.seat, t.type, false, false, c.offline, c.gate, c.at,
        c.api_key, c.recorded_at

@@ -1,6 +1,7 @@
 package order_test
 
 import (
+	"os"
 	"testing"
 	"time"
 
@@ -10,7 +11,8 @@ import (
 	"ticketrush/internal/ticketdays"
 )
 
-func (w *world) scan(scope admission.Scope, ticket uuid.UUID, exit bool, at time.Time, want admission.Result) uuid.UUID {
+func (w *world) scan(scope admission.Scope, ticket uuid.UUID, exit bool, at time.Time,
+	want admission.Result) uuid.UUID {
 	w.t.Helper()
 	scan := admission.Scan{ID: uuid.New(), Ticket: ticket, Gate: "north", At: at, Exit: exit}
 	if v, err := w.service.Door().Scan(w.t.Context(), scope, scan); err != nil || v.Result != want {
@@ -54,11 +56,20 @@ func TestEntriesAreSharedWithPreviousRelease(t *testing.T) {
 		}
 	}
 	w.scan(scope, tickets[0].ID, false, w.now(), admission.Again)
+	// An entry from before the functions were installed is copied with them.
+	w.tamper("DELETE FROM ledger.door_scans; DROP TRIGGER copy ON ledger.checkins")
+	functions, err := os.ReadFile("../../ledger/functions/checkin.sql")
+	if err != nil {
+		t.Fatal(err)
+	}
+	w.tamper(string(functions))
+	w.scan(scope, tickets[0].ID, false, w.now(), admission.Again)
 	w.scan(scope, tickets[1].ID, false, w.now(), admission.OK)
 	if n := w.count(`SELECT count(*) FROM ledger.checkins WHERE ticket = $1`, tickets[1].ID); n != 1 {
 		t.Errorf("the previous release sees %d check-ins, want 1", n)
 	}
-	if s, err := w.service.Door().Status(t.Context(), scope, w.now()); err != nil || s.Inside != 2 || s.DoubleEntries != 0 {
+	s, err := w.service.Door().Status(t.Context(), scope, w.now())
+	if err != nil || s.Inside != 2 || s.DoubleEntries != 0 {
 		t.Errorf("%+v, %v", s, err)
 	}
 }
