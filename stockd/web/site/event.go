@@ -44,6 +44,8 @@ type event struct {
 	Document json.RawMessage `json:"-"`
 	// SoldOut is true if the sale is open, and no ticket is available, held or reserved for a sale code.
 	SoldOut bool `json:"-"`
+	// Upcoming is set only in lists. It is a field, so that the opening of the sale invalidates their rendered pages.
+	Upcoming bool `json:"-"`
 	// Seller is the business that sells the tickets.
 	Seller sellerDoc `json:"-"`
 	// Others lists the shop's next other events. It is set only for the home event.
@@ -58,8 +60,8 @@ type price struct {
 // Over reports whether the sale has ended.
 func (e event) Over() bool { return e.State == "closed" || e.CancelledAt != "" }
 
-// Upcoming reports whether the sale has yet to open.
-func (e event) Upcoming() bool { return e.State == "draft" || e.OpensAt.After(time.Now()) }
+// isUpcoming reports whether the sale has yet to open.
+func (e event) isUpcoming() bool { return e.State == "draft" || e.OpensAt.After(time.Now()) }
 
 // When formats the event's date in the venue's time zone. It returns "" if the event has not been loaded.
 func (e event) When(l locale.Language) string {
@@ -113,7 +115,7 @@ func (s *shop) fetchEvent(ctx context.Context, name, query string) (e event, err
 
 // isSoldOut requests the event's availability. If that fails, the event is not shown as sold out.
 func (s *shop) isSoldOut(ctx context.Context, name string, e event) bool {
-	if e.State != "on_sale" || e.Upcoming() || e.Over() {
+	if e.State != "on_sale" || e.isUpcoming() || e.Over() {
 		return false
 	}
 	var stock struct {

@@ -95,7 +95,7 @@ func (s *shop) otherEvents(ctx context.Context, id string) []event {
 	return s.withStock(ctx, others[:min(len(others), othersMax)])
 }
 
-// withStock returns a copy of the events with SoldOut set.
+// withStock returns a copy of the events with SoldOut and Upcoming set.
 func (s *shop) withStock(ctx context.Context, events []event) []event {
 	ctx, cancel := withEventTimeout(ctx)
 	defer cancel()
@@ -104,7 +104,7 @@ func (s *shop) withStock(ctx context.Context, events []event) []event {
 	requests.SetLimit(stockRequestsMax)
 	for i, e := range events {
 		requests.Go(func() error {
-			events[i].SoldOut = s.isSoldOut(ctx, e.Slug, e)
+			events[i].SoldOut, events[i].Upcoming = s.isSoldOut(ctx, e.Slug, e), e.isUpcoming()
 			return nil
 		})
 	}

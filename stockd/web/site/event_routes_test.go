@@ -176,3 +176,15 @@ func TestFormsUseTheirEvent(t *testing.T) {
 		t.Errorf("%v: %s", res.Header, page)
 	}
 }
+
+func TestListNoticesThatASaleOpens(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		h, c := newAllEventsShop("")
+		opens := time.Now().Add(time.Hour).UTC().Format(time.RFC3339)
+		c.docs["/v1/events"] = `{"events":[` + eventJSON("rock", `,"opens_at":"`+opens+`"`) + `]}`
+		expectPage(t, h, "/events", 200, "<mark>")
+		time.Sleep(2 * time.Hour)
+		expectPage(t, h, "/events", 200, "!<mark>")
+	})
+}

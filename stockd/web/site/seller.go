@@ -2,6 +2,7 @@ package site
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net/http"
 	"net/url"
@@ -18,6 +19,8 @@ type sellerDoc struct {
 	CreatedAt                          time.Time `json:"created_at"`
 	Name, Address, Email, Colour, Logo string
 	Terms, Privacy, Imprint            legalSource
+
+	unknown bool // loading it failed, and there is no earlier result
 }
 
 // legalSource locates a legal page: on the seller's site, or as text in the API.
@@ -65,11 +68,19 @@ func (v view) LegalPages() []legalPage {
 	return pages
 }
 
+// SellerFailed reports whether the API has not returned the event's seller yet. The checkout then loads it in the
+// browser, so that it still asks for consent.
+func (v view) SellerFailed() bool {
+	return v.API != "" && (v.About.Document == nil || v.About.Seller.unknown)
+}
+
 // fetchSeller loads the seller of an event. The query is empty, or "?preview=…". After a failure it returns the
 // previous result, so that the checkout keeps asking for consent.
 func (s *shop) fetchSeller(ctx context.Context, name, query string) (d sellerDoc) {
 	if err := s.getJSON(ctx, "/v1/events/"+name+"/seller"+query, &d); err != nil {
-		d, _ = s.sellers.Get(name)
+		var known bool
+		d, known = s.sellers.Get(name)
+		d.unknown = !known && !errors.Is(err, errNotFound)
 	} else if query == "" {
 		s.sellers.Add(name, d)
 	}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"net/url"
 	"strconv"
 	"strings"
 )
@@ -19,6 +20,10 @@ type legalView struct {
 
 // serveLegalPage serves a legal page of an event's seller, in the version of the query or else the current one.
 func (s *shop) serveLegalPage(w http.ResponseWriter, r *http.Request, e *event) {
+	if name := r.URL.Query().Get("event"); !s.hasSellerOf(e, name) {
+		s.redirectToLegalText(w, r, name)
+		return
+	}
 	version, err := strconv.Atoi(r.URL.Query().Get("version"))
 	if !r.URL.Query().Has("version") {
 		version, err = e.Seller.Version, nil
@@ -44,6 +49,25 @@ func (s *shop) serveLegalPage(w http.ResponseWriter, r *http.Request, e *event) 
 		s.rendered.Add(key, rendered)
 	}
 	rendered().serve(w, r, "no-cache")
+}
+
+// hasSellerOf reports whether the shop can render e's legal pages for a request that names the given event, or none.
+func (s *shop) hasSellerOf(e *event, name string) bool {
+	return s.cfg.API != "" && (name == "" || name == e.Slug || name == e.ID || !s.cfg.AllEvents && name == s.cfg.Event)
+}
+
+// redirectToLegalText sends the visitor to the API's plain text. Mails link to the shop for every event, also for those
+// that it does not serve.
+func (s *shop) redirectToLegalText(w http.ResponseWriter, r *http.Request, name string) {
+	if !eventName.MatchString(name) {
+		s.serveError(w, r, errNotFound)
+		return
+	}
+	path := "/v1/events/" + name + "/seller/pages/" + url.PathEscape(r.PathValue("page"))
+	if version := r.URL.Query().Get("version"); version != "" {
+		path += "?version=" + url.QueryEscape(version)
+	}
+	http.Redirect(w, r, path, http.StatusFound)
 }
 
 var errExternalPage = errors.New("the page is on the seller's site")

@@ -86,3 +86,25 @@ func TestFormAsksForConsent(t *testing.T) {
 		}
 	}
 }
+
+// Mails link to /legal/ for every event, whichever events the shop serves.
+func TestLegalPageOfAnEventThatTheShopCannotLoad(t *testing.T) {
+	t.Parallel()
+	const want = "/v1/events/other/seller/pages/terms?version=3"
+	for name, h := range map[string]http.Handler{
+		"a shop for another event": shopWithSeller(t, nil), "a shop without API": Handler(Config{Event: "other"}),
+	} {
+		if got := get(t, h, "/legal/terms?event=other&version=3").Header.Get("Location"); got != want {
+			t.Errorf("%s redirects to %q, want %q", name, got, want)
+		}
+		expectPage(t, h, "/legal/terms?event=../other", 404)
+	}
+}
+
+func TestCheckoutLoadsTheSellerIfTheServerCouldNot(t *testing.T) {
+	t.Parallel()
+	expectPage(t, shopWithSeller(t, nil), "/buy/", 200, "!data-load-seller")
+	for _, docs := range []map[string]string{nil, {"/v1/events/aurora": `{"name":"Aurora"}`}} {
+		expectPage(t, Handler(Config{Event: "aurora", API: stubAPI(t, docs, nil)}), "/buy/", 200, "data-load-seller")
+	}
+}

@@ -94,8 +94,8 @@ func (s *shop) routes() http.Handler {
 	} {
 		mux.Handle("GET "+route, s.withQueryEvent(s.pageHandler(p)))
 	}
+	mux.Handle("GET /legal/{page}", s.withQueryEvent(s.serveLegalPage))
 	if s.cfg.API != "" {
-		mux.Handle("GET /legal/{page}", s.withQueryEvent(s.serveLegalPage))
 		mux.Handle("GET /paid", s.withHomeEvent(s.plainHandler(s.paymentReturn)))
 		mux.Handle("POST /paid", s.withHomeEvent(s.plainHandler(s.payOrRelease)))
 	}
