@@ -26,7 +26,7 @@ func (p mailTest) dayTickets() {
 	o, tickets := p.buy("day", "N-1-1", "N-1-2")
 	p.wantMails("day", 1).shows(p.t, "Saturday, 24 July 2038", "!23 July", "DTSTART;VALUE=DATE:20380724",
 		"DTEND;VALUE=DATE:20380725", "Ticket 2 of 2", "adult · €", "!tkt_", "Club GmbH · Quay 1", "Sold by",
-		"Terms: https://club.example/terms",
+		"Terms: https://club.example/terms", "https://shop.example/events/"+p.slug,
 		"https://shop.example/legal/imprint?event="+p.slug)
 	m := p.box.Mails("day@example.org")[0]
 	if from := m.Header.Get("From"); from != `"The Club" <tickets@shop.example>` ||

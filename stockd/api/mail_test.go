@@ -55,7 +55,8 @@ func TestMail(t *testing.T) {
 	t.Cleanup(func() { _ = l.Close() })
 	p := mailTest{t: t, box: &mailbox.Box{}, mute: &atomic.Bool{}, staff: bearerKey(opsKey),
 		cluster: newCluster(t, 2, "STOCKD_MAIL_SERVER="+l.Addr().String(), "STOCKD_MAIL_TLS=none",
-			"STOCKD_MAIL_FROM=tickets@shop.example", "STOCKD_MAIL_SHOP_URL=https://shop.example/")}
+			"STOCKD_MAIL_FROM=tickets@shop.example", "STOCKD_MAIL_SHOP_URL=https://shop.example/",
+			"STOCKD_SHOP_URL=https://shop.example")}
 	server := p.box.Server()
 	box := server.Backend
 	server.Backend = smtp.BackendFunc(func(c *smtp.Conn) (smtp.Session, error) {
