@@ -126,7 +126,7 @@ func newShared(cfg Config) *rest.Shared {
 
 func newTickets(shared *rest.Shared, cfg Config) *tickets.Server {
 	return tickets.New(shared, tickets.Config{Node: cfg.Node, Orders: cfg.Orders, Contacts: cfg.Contacts, Door: cfg.Door,
-		MailFrom: cfg.MailFrom})
+		MailFrom: cfg.MailFrom, ShopURL: cfg.ShopURL})
 }
 
 // Letters returns the function that composes queued emails. The emails contain the same tickets, calendar entry and
