@@ -11,6 +11,7 @@ import (
 	"net/http/httputil"
 	"net/url"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -113,6 +114,7 @@ type venueNetwork struct {
 	down atomic.Bool // closes every connection without a response
 	// stallNextScan forwards the next scan but withholds its response, and then takes the network down.
 	stallNextScan atomic.Bool
+	rejected      sync.Map // maps a path to the status with which its requests fail
 }
 
 func startVenueNetwork(t testing.TB, demo demoInfo) *venueNetwork {
@@ -123,9 +125,11 @@ func startVenueNetwork(t testing.TB, demo demoInfo) *venueNetwork {
 	}
 	n, proxy := &venueNetwork{}, httputil.NewSingleHostReverseProxy(target)
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		switch {
+		switch status, rejected := n.rejected.Load(r.URL.Path); {
 		case n.down.Load():
 			panic(http.ErrAbortHandler)
+		case rejected:
+			http.Error(w, "{}", status.(int))
 		case r.URL.Path == "/v1/door/scans" && n.stallNextScan.Swap(false):
 			n.down.Store(true)
 			proxy.ServeHTTP(httptest.NewRecorder(), r)

@@ -5,6 +5,7 @@ package browser
 import (
 	"context"
 	"fmt"
+	"net/http"
 	"slices"
 	"strings"
 	"testing"
@@ -28,7 +29,7 @@ func TestScanner(t *testing.T) {
 	}{
 		{"frames", testScanningOnServer}, {"offline", testScanningOffline}, {"rules", testOfflineRules},
 		{"names", testOfflineNames}, {"three", testThreeScanners}, {"help", testScannerHelp},
-		{"tab", testDoorTab},
+		{"tab", testDoorTab}, {"busy", testScanningOnBusyServer},
 	} {
 		t.Run(c.name, func(t *testing.T) { c.run(t, demo, chromium) })
 	}
@@ -318,6 +319,20 @@ func testThreeScanners(t *testing.T, demo demoInfo, chromium context.Context) {
 	offline.expectText("#inside", "60")
 	phones[0].typeCode(codes[59], "Already inside")
 	offline.typeCode(codes[0], "Already inside")
+}
+
+// testScanningOnBusyServer checks that the server still decides scans while it rejects the phone's other requests.
+func testScanningOnBusyServer(t *testing.T, demo demoInfo, chromium context.Context) {
+	event, network := newDoorEvent(t, demo, "busy", nil), startVenueNetwork(t, demo)
+	_, codes := event.invite("Ada", "adult", 1)
+	network.rejected.Store("/v1/door/status", http.StatusServiceUnavailable)
+	p := openOfflineScanner(newPhoneFan(t, chromium, "Busy"), network.url+event.createLink("South", false).Path)
+	network.rejected.Store("/v1/door/tickets", http.StatusTooManyRequests)
+	p.until("be rate limited twice", `dispatchEvent(new Event('online')) &&
+		performance.getEntriesByType('resource').filter((r) => r.responseStatus === 429).length > 1`)
+	event.call("POST", "door/scans", map[string]any{"id": "0198f7f5-7f3c-4c52-9c1d-1b6d5f0c2a12", "gate": "North",
+		"code": codes[0]}, nil)
+	p.typeCode(codes[0], "Already inside")
 }
 
 func testScannerHelp(t *testing.T, demo demoInfo, chromium context.Context) {

@@ -18,6 +18,11 @@ export class RequestError extends Error {
   get endsSession() {
     return this.type === 'door-link-invalid' || this.type === 'door-mismatch';
   }
+
+  /** Whether the server is reachable, but the phones that share the link have sent too many requests. */
+  get rateLimited() {
+    return this.status === 429;
+  }
 }
 
 /**

@@ -112,7 +112,7 @@ export class Gate extends EventTarget {
     const context = wanted && this.#context();
     if (!context) return request('POST', 'lookups', {body: {query}});
     const found = this.online && await request('POST', 'lookups', {body: {query}, timeoutMs: fallbackMs})
-      .catch((error) => this.report(asRequestError(error)));
+      .catch((error) => this.report(asRequestError(error).rateLimited ? null : error));
     if (found) return found;
     const rows = [...context.tickets.values()].filter((row) => row[1] === wanted);
     return {tickets: rows.map(([ticket, short, seat, label, type, voidReason]) => ({

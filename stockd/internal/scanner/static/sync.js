@@ -15,6 +15,8 @@ export class Sync {
   #wake = () => {};
   /** @type {Promise<unknown>} */
   #upload = Promise.resolve();
+  /** @type {Change[] | null} the changes that the server had confirmed when the list's current download began */
+  #confirmed = null;
 
   /** @param {Gate} gate */
   constructor(gate) {
@@ -33,7 +35,7 @@ export class Sync {
         setTimeout(resolve, intervalMs);
       });
       await this.#syncOnce().catch((error) => {
-        if (error instanceof RequestError) gate.report(error);
+        if (error instanceof RequestError) gate.report(error.rateLimited ? null : error);
         else console.error(error);
       });
       await next;
@@ -49,18 +51,28 @@ export class Sync {
   async #syncOnce() {
     const gate = this.#gate;
     await this.#uploadAll();
+    // A phone that counts as offline decides scans itself, so a failure of the count alone must not make it so.
+    const failure = await this.#pullStatus().then(() => null, asRequestError);
+    if (!failure) gate.report(null);
+    else if (!gate.list || !failure.status || failure.endsSession) throw failure;
+    // All pages of a download may predate a change that is confirmed after its first page.
+    this.#confirmed ??= gate.journal.synced;
+    for (let current = false; !current;) {
+      if (gate.ended) return;
+      current = await gate.list?.pull() ?? true;
+    }
+    await gate.journal.remove(this.#confirmed);
+    this.#confirmed = null;
+    if (failure) gate.report(null);
+    else gate.dispatchEvent(new Event('change'));
+  }
+
+  async #pullStatus() {
+    const {activity, journal, session} = this.#gate;
     /** @type {{inside: number, conflicts: Conflict[]}} */
     const status = await request('GET', 'status');
-    if (!gate.journal.unsynced.length) gate.activity.setCount(status.inside);
-    gate.activity.addConflicts(status.conflicts
-      .filter((c) => [c.scan.gate, c.previous?.gate].includes(gate.session.gate)));
-    gate.report(null);
-    for (let current = false; !current && !gate.ended;) {
-      const confirmed = gate.journal.synced;
-      current = await gate.list?.pull() ?? true;
-      if (current) await gate.journal.remove(confirmed);
-    }
-    gate.dispatchEvent(new Event('change'));
+    if (!journal.unsynced.length) activity.setCount(status.inside);
+    activity.addConflicts(status.conflicts.filter((c) => [c.scan.gate, c.previous?.gate].includes(session.gate)));
   }
 
   /** Uploads the unsynced changes in their order, after any upload in flight. */

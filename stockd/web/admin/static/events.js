@@ -61,7 +61,7 @@ async function listPage({put}) {
 async function eventPage(page) {
   const event = await get(`/v1/events/${encodeURIComponent(page.query.get('event'))}`);
   const allowed = tabs.filter((t) => may(...t.roles) && (t.id !== 'queue' || event.room));
-  const mine = !event.goods ? allowed : allowed.filter((t) => t.id !== 'guests')
+  const mine = !event.goods ? allowed : allowed.filter((t) => t.id !== 'guests' && t.id !== 'door')
     .map((t) => (t.id === 'seats' ? {...t, title: 'Stock'} : t));
   if (!mine.length) throw new Error('A sale of goods has no guests, and your key opens none of its other pages.');
   const tab = mine.find((t) => t.id === page.query.get('tab')) ?? mine[0];
