@@ -55,7 +55,8 @@ func TestOperatorControlsRoom(t *testing.T) {
 	// Allow only one status response after the reload. It must include the history.
 	ops.do("block all later responses", injectScript(`{ const send = fetch; let n = 0;
 		window.fetch = (url, o) => (url === '/admin/status' && n++ ? new Promise(() => {}) : send(url, o)); }`))
-	signIn(ops.fan, demo, demo.Admin, demo.APIKey).expectText("#chart-sold", "Sold2")
+	ops.do("reload", chromedp.Navigate(demo.Admin))
+	ops.expectText("#chart-sold", "Sold2")
 	ops.auditScreens("live")
 	ops.press("Finance")
 	ops.expectText("#verdict", "nothing open")
