@@ -2,6 +2,7 @@ package api
 
 import (
 	"net/http"
+	"net/http/httputil"
 	"slices"
 	"strings"
 	"testing"
@@ -26,10 +27,14 @@ func (s browserSession) send(r *http.Request) {
 	s.sendCookie(r)
 }
 
-func (c *cluster) signIn(t *testing.T, options ...option) browserSession {
+func (c *cluster) signIn(t *testing.T, apiKey option) browserSession {
 	t.Helper()
-	made := c.do(0, "POST", "/v1/session", "", options...).want(t, 201, "")
-	cookie, err := http.ParseSetCookie(made.header.Get("Set-Cookie"))
+	return sessionOf(t, c.do(0, "POST", "/v1/session", "", apiKey))
+}
+
+func sessionOf(t *testing.T, made result) browserSession {
+	t.Helper()
+	cookie, err := http.ParseSetCookie(made.want(t, 201, "").header.Get("Set-Cookie"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -49,8 +54,9 @@ func TestStaffSupport(t *testing.T) {
 
 func sessionNeedsBothSecrets(t *testing.T, c *cluster) {
 	apiKey := c.key("secrets", "", time.Time{}, rest.ScopeSupport)
-	s, tls := c.signIn(t, apiKey, header("X-Forwarded-Proto", "http")),
-		c.signIn(t, apiKey, header("X-Forwarded-Proto", "https"))
+	s := c.signIn(t, apiKey)
+	edge := httputil.NewSingleHostReverseProxy(c.nodes[0]) // unlike c.do, it passes X-Forwarded-Proto on
+	tls := sessionOf(t, send(t, edge, "POST", "/v1/session", "", apiKey, header("X-Forwarded-Proto", "https")))
 	if k := s.cookie; !k.HttpOnly || k.SameSite != http.SameSiteStrictMode || k.MaxAge != 12*3600 || k.Secure ||
 		!tls.cookie.Secure || k.Name == tls.cookie.Name || strings.Contains(k.String()+s.token, "trk_") {
 		t.Errorf("the cookies are %s and %s", s.cookie, tls.cookie)
