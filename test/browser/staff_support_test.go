@@ -25,10 +25,12 @@ func TestSupportRefundsAnOrder(t *testing.T) {
 	s.auditScreens("no buyers")
 
 	ada := newFan(t, chromium, "Ada", 0)
-	ada.do("open the shop", chromedp.Navigate(demo.Site+"/buy/"), visible("#best"), click("#find"),
-		typeText(`[name="name"]`, "Ada <b>Lovelace</b>"), typeText(`[name="email"]`, "ada@example.org"))
-	eval[any](ada, `document.querySelectorAll('input[type=checkbox][required]').forEach((box) => box.click())`)
-	ada.do("pay", click("#pay"), visible("button.pay"), click("button.pay"), visible(".ticket img"))
+	ada.do("open the shop", chromedp.Navigate(demo.Site+"/buy/"), visible("#map .section"))
+	ada.chooseByKeyboard()
+	ada.holdChosenSeats()
+	ada.do("order", typeText(`[name="name"]`, "Ada <b>Lovelace</b>"), typeText(`[name="email"]`, "ada@example.org"),
+		clickPay())
+	ada.do("pay in the sandbox", visible("button.pay"), click("button.pay"), visible(".ticket img"))
 
 	s.do("reload", chromedp.Reload())
 	s.expectRow("Buyers", "Ada <b>Lovelace</b> ada@example.org|Tickets issued|2|0|")
