@@ -89,8 +89,10 @@ func sessionEnds(t *testing.T, c *cluster) {
 				t.Errorf("the audit log has %q", log)
 			}
 		},
-		"revoked":     func(browserSession) { c.revoke(t, "revoked") },
-		"key-expired": func(browserSession) { c.execute("UPDATE ledger.api_keys SET ends_at" + past + "name = 'key-expired'") },
+		"revoked": func(browserSession) { c.revoke(t, "revoked") },
+		"key-expired": func(browserSession) {
+			c.execute("UPDATE ledger.api_keys SET ends_at" + past + "name = 'key-expired'")
+		},
 		"expired": func(browserSession) {
 			c.execute("UPDATE ledger.staff_sessions SET expires_at" + past +
 				"api_key = (SELECT id FROM ledger.api_keys WHERE name = 'expired')")

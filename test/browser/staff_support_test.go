@@ -25,9 +25,8 @@ func TestSupportRefundsAnOrder(t *testing.T) {
 	s.auditScreens("no buyers")
 
 	ada := newFan(t, chromium, "Ada", 0)
-	ada.do("open the shop", chromedp.Navigate(demo.Site+"/buy/"), visible("#map .section"))
-	ada.chooseByKeyboard()
-	ada.holdChosenSeats()
+	ada.do("open the shop", chromedp.Navigate(demo.Site+"/buy/"), visible("#best"))
+	ada.do("take the best seats", click("#find"), visible("#held"))
 	ada.do("order", typeText(`[name="name"]`, "Ada <b>Lovelace</b>"), typeText(`[name="email"]`, "ada@example.org"),
 		clickPay())
 	ada.do("pay in the sandbox", visible("button.pay"), click("button.pay"), visible(".ticket img"))
