@@ -35,7 +35,7 @@ func TestOrganiserWorkflow(t *testing.T) {
 	demo := startDemo(t, "--nodes", "2")
 	chromium := startChromium(t)
 	ada := signIn(newFan(t, chromium, "organiser", 0), demo, demo.Admin, createKey(t, demo, "organiser"))
-	ada.expectTexts("#pages a", "Events", "Orders", "Counter", "Keys")
+	ada.expectTexts("#pages a", "Events", "Orders", "Counter", "Seller", "Keys")
 	ada.expectText("#board", "No events yet")
 	ada.createEvent()
 	ada.allocateSeats()
@@ -52,7 +52,7 @@ func TestOrganiserWorkflow(t *testing.T) {
 	ben.expectText("#sign-error", "revoked") // on the next map refresh, at the other node
 	ben.expectTexts("#board *")
 
-	for role, tab := range map[string]string{"gate": "Guests,Door", "support": "Guests", "finance": "Reports"} {
+	for role, tab := range map[string]string{"gate": "Guests,Door", "support": "Guests,Buyers", "finance": "Reports"} {
 		ben.fill("API key", createKey(t, demo, role))
 		ben.press("Sign in", "Events", "Summer concert <live>")
 		ben.expectTexts(".tabs a", tab)
@@ -276,6 +276,8 @@ func (s *staff) createKeyOnPage(name, person string) string {
 }
 
 func (s *staff) sellAtBoxOffice() {
+	s.press("Go to payment")
+	s.expectTexts(".faults li", "Enter the number of tickets.")
 	s.fill("adult", "2")
 	s.press("Go to payment", "Back")
 	s.fill("adult", "2", "child", "1", "Where", "Floor (standing)")
@@ -318,7 +320,7 @@ func (s *staff) sellAtBoxOffice() {
 	s.fill("Why is it free?", "An usher")
 	s.press("Complete the sale")
 	s.expectRow("Till", "Ben|Free|1|0")
-	s.press("Refund "+strings.TrimPrefix(texts(s.fan, "#sale h2")[0], "Sold: order "), "Take back")
+	s.press("Refund "+strings.TrimPrefix(texts(s.fan, "#sale h2")[0], "Sold: order "), "Refund")
 	s.expectRow("Till", "Ben|Free|1|1")
 }
 
@@ -342,6 +344,11 @@ func (s *staff) checkReports() {
 	s.expectRow("Journal", "Ben counter|Sold at the counter")
 	s.expectRow("Journal", "Made codes members: 100 codes, Opens members · 10 % off")
 	s.expectRow("Journal", "Planned a move")
+	s.expectRow("Journal", "|Opened sales|")
+	if names := eval[[]string](s.fan,
+		`document.querySelector('#journal').innerText.match(/\b[a-z]+_[a-z_]+\b/g) ?? []`); len(names) > 0 {
+		s.t.Errorf("the journal shows the field names %q", names)
+	}
 	s.auditScreens("journal")
 }
 
@@ -352,7 +359,12 @@ func (s *staff) cancelEvent() {
 	s.expectText(".title", "Jul 31, 2033")
 	s.press("Cancel the event", "I know that this is final")
 	s.fill("Reason", "A storm")
+	s.expectText("#confirm", "This refunds ")
+	s.auditScreens("cancel")
+	summary := strings.TrimSuffix(strings.TrimPrefix(texts(s.fan, "#confirm b")[0], "This refunds "), ". ")
 	s.press("Cancel and refund")
+	s.expectText("#refunding", summary)
+	s.auditScreens("cancelled")
 	s.expectText("#tab-details", "This event is cancelled")
 
 	s.press("Events", "New event")
