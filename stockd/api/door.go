@@ -33,10 +33,11 @@ func (s *server) doorRoutes() []route {
 	}
 }
 
-// withDoorCookie requires the cookie of a door link. The handler checks that the link is still valid.
+// withDoorCookie requires the cookie of a door link. The handler checks that the link is still valid. Reads have
+// their own rate limit, because a phone whose scan is rejected decides by itself, and polling must not cause that.
 func withDoorCookie(s *server, r *http.Request) (rateLimitKey, error) {
 	id, err := s.door.LinkID(r)
-	return rateLimitKey("door " + id.String()), err
+	return rateLimitKey("door " + r.Method + " " + id.String()), err
 }
 
 // withDoorSecret requires the request body to contain the secret of a door link.
