@@ -131,7 +131,7 @@ func (s *server) staffRoutes() []route {
 		{http.MethodGet, "/v1/events/{ev}/buyers", s.buyers.List, withKey, operate},
 		{http.MethodGet, "/v1/events/{ev}/buyers/totals", s.buyers.GetTotals, withKey, operate},
 		{http.MethodGet, "/v1/events/{ev}/buyers/export", s.buyers.Export, withKey, export},
-		{http.MethodGet, "/v1/orders/{id}/ticket-states", s.orders.GetTicketStates, withKey, operate},
+		{http.MethodGet, "/v1/orders/{id}/ticket-states", s.orders.GetTicketStates, withKey, look},
 		{http.MethodPost, "/v1/order-searches", s.boxoffice.FindOrders, withKey, operate},
 		{http.MethodGet, "/admin/finance/overview", s.finance.GetOverview, withKey, operate},
 		{http.MethodGet, "/admin/finance/detail", s.finance.GetDetail, withKey, operate},
