@@ -29,7 +29,7 @@ func TestUnknownQueryParameterIsAWarning(t *testing.T) {
 	plain, warned := w.do("GET", "/v1/events/demo", ""), w.do("GET", "/v1/events/demo?x=1", "")
 	if string(plain.text) != string(warned.text) || plain.header.Get("ETag") != warned.header.Get("ETag") ||
 		plain.header.Get("Cache-Control") != warned.header.Get("Cache-Control") ||
-		!strings.HasSuffix(warned.header.Get(rest.WarningHeader), "This operation has none.") {
+		!strings.HasSuffix(warned.header.Get(rest.WarningHeader), "This operation has: preview.") {
 		t.Errorf("without a query: %v\nwith one: %v", plain.header, warned.header)
 	}
 	if r := w.do("GET", "/v1/till?from=2026-06-01", "").want(t, 401, "unauthorized"); !strings.Contains(

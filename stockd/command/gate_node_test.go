@@ -51,6 +51,11 @@ func TestCodesFromBeforeFailover(t *testing.T) {
 	code.Ticket = uuid.New()
 	lost := code.Sign(keys[0])
 
+	// A bundle lists who is inside, so it is fetched before the online check-ins.
+	if exit, _, errs := stockd(t, "gate", "fetch", "fest", "--url", "http://"+n.addr[0], "--api-key-file", n.file("api"),
+		"--out", n.file("bundle")); exit != 0 {
+		t.Fatal(errs)
+	}
 	for _, c := range [][2]string{{lost, "revoked"}, {earlier, "ok"}, {stored, "again"}} {
 		results := n.mustCall("POST", "/v1/events/fest/checkins", `{"gate":"north","code":"`+c[0]+`"}`)["results"].([]any)
 		if v := results[0].(map[string]any); v["result"] != c[1] {
@@ -62,10 +67,6 @@ func TestCodesFromBeforeFailover(t *testing.T) {
 		t.Errorf("reconcile: exit code %d\n%s%s", exit, out, errs)
 	}
 
-	if exit, _, errs := stockd(t, "gate", "fetch", "fest", "--url", "http://"+n.addr[0], "--api-key-file", n.file("api"),
-		"--out", n.file("bundle")); exit != 0 {
-		t.Fatal(errs)
-	}
 	check := func(codes ...string) []string {
 		return append([]string{"gate", "check", "--gate", "g", "--bundle", n.file("bundle"), "--log", n.file("log")},
 			codes...)

@@ -191,7 +191,7 @@ func (s *Server) findTicket(ctx context.Context, ev *rest.Event, id uuid.UUID, c
 		case errors.Is(err, order.ErrTicketSignature):
 			return t, gate.Forged, nil
 		case err != nil:
-			return t, gate.Unreadable, nil
+			return t, gate.Unreadable, nil //nolint:nilerr // an unreadable code is a verdict
 		case parsed.Event != ev.ID:
 			return t, gate.WrongEvent, nil
 		}
