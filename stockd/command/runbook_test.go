@@ -272,6 +272,9 @@ func TestRecoveryRunbook(t *testing.T) {
 	if err != nil || !slices.Equal(shop.Labels(hold.Items), []string{"N-1-5", "N-1-6", "N-1-7"}) {
 		t.Errorf("best seats: %+v, %v", hold, err)
 	}
+	s.awaitTickets(ordered)
+	s.wantOutput(s.run("stockd gate fetch spring-tour --out gate.json; stockd gate check --gate south --log south.log "+
+		ordered.tickets[0].Code), "GREEN")
 	for _, p := range []*purchase{ordered, pinned, wide, ticketOnly, s.buy(floor)} {
 		for i, ticket := range s.awaitTickets(p) {
 			if lost := p.tickets[i]; ticket.ID != lost.ID || s.checkIn(lost) != "ok" {
@@ -279,8 +282,6 @@ func TestRecoveryRunbook(t *testing.T) {
 			}
 		}
 	}
-	s.wantOutput(s.run("stockd gate fetch spring-tour --out gate.json; stockd gate check --gate south --log south.log "+
-		ordered.tickets[0].Code), "GREEN")
 	s.awaitFree(0)
 	s.wantOutput(s.run("stockd reconcile --tickets codes.txt"), "everything adds up")
 

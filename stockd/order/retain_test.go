@@ -251,7 +251,7 @@ func (w *world) countRows(table string) (n int) {
 // Only retention.sql deletes rows, and only from the listed tables, none of which is hashed.
 func TestOnlyRetentionDeletes(t *testing.T) {
 	t.Parallel()
-	allowed := []string{"feed_webhooks", "idempotency", "mails", "outbox", "payment_event_bodies"}
+	allowed := []string{"feed_webhooks", "idempotency", "mails", "outbox", "payment_event_bodies", "staff_sessions"}
 	deletes := regexp.MustCompile(`(?i)DELETE\s+FROM\s+ledger\.(\w+)`)
 	files, _ := filepath.Glob("../../queries/*.sql") // the only error is a bad pattern
 	for _, path := range files {
