@@ -31,12 +31,19 @@ END $$;
 CREATE OR REPLACE TRIGGER changed BEFORE UPDATE OF voided_at, code, order_id ON ledger.tickets FOR EACH ROW
     EXECUTE FUNCTION ledger.ticket_changed();
 
+-- Derives a scan's ID for a check-in that has no request, so that each copy of it gets the same ID. Migration 54 uses
+-- the same expression.
+CREATE OR REPLACE FUNCTION ledger.checkin_scan_id(p_ticket uuid, p_gate text, p_at timestamptz) RETURNS uuid
+    LANGUAGE sql STABLE AS $$
+    SELECT left(encode(sha256(uuid_send(p_ticket) || timestamptz_send(p_at) || textsend(p_gate)), 'hex'), 32)::uuid
+$$;
+
 -- Copies an entry into door_scans. Nodes of the previous release write only checkins.
 CREATE OR REPLACE FUNCTION ledger.checkin_copy() RETURNS trigger LANGUAGE plpgsql AS $$
 BEGIN
     INSERT INTO ledger.door_scans(event, id, ticket, seat, type, rehearsal, exit, offline, gate, at, api_key)
-        SELECT t.event, coalesce(NEW.request, gen_random_uuid()), t.id, t.seat, t.type, false, false, NEW.offline,
-               NEW.gate, NEW.at, NEW.api_key
+        SELECT t.event, coalesce(NEW.request, ledger.checkin_scan_id(t.id, NEW.gate, NEW.at)), t.id, t.seat, t.type,
+               false, false, NEW.offline, NEW.gate, NEW.at, NEW.api_key
           FROM ledger.tickets t WHERE t.id = NEW.ticket AND NOT EXISTS (SELECT 1 FROM ledger.door_scans s
               WHERE s.event = t.event AND NOT s.rehearsal AND s.seat = t.seat AND s.at = NEW.at AND s.ticket = t.id
                 AND s.gate = NEW.gate OFFSET 0)
@@ -53,8 +60,8 @@ BEGIN
     CREATE TRIGGER copy AFTER INSERT ON ledger.checkins FOR EACH ROW WHEN (NEW.offline OR NOT NEW.again)
         EXECUTE FUNCTION ledger.checkin_copy();
     INSERT INTO ledger.door_scans(event, id, ticket, seat, type, rehearsal, exit, offline, gate, at, api_key)
-        SELECT t.event, coalesce(c.request, gen_random_uuid()), t.id, t.seat, t.type, false, false, c.offline, c.gate,
-               c.at, c.api_key
+        SELECT t.event, coalesce(c.request, ledger.checkin_scan_id(t.id, c.gate, c.at)), t.id, t.seat, t.type,
+               false, false, c.offline, c.gate, c.at, c.api_key
           FROM ledger.checkins c JOIN ledger.tickets t ON t.id = c.ticket
          WHERE c.recorded_at > (SELECT coalesce(max(recorded_at), 'epoch') - interval '1 minute' FROM ledger.door_scans)
            AND (c.offline OR NOT c.again) AND NOT EXISTS (SELECT 1 FROM ledger.door_scans s

@@ -97,8 +97,9 @@ GRANT SELECT, INSERT, UPDATE (revoked_at) ON ledger.door_links TO ledger_stockd;
 
 -- Copies the existing entries. ledger/functions/checkin.sql copies those that older nodes write afterwards.
 INSERT INTO ledger.door_scans(event, id, ticket, seat, type, rehearsal, exit, offline, gate, at, api_key, recorded_at)
-SELECT t.event, coalesce(c.request, gen_random_uuid()), t.id, t.seat, t.type, false, false, c.offline, c.gate, c.at,
-       c.api_key, c.recorded_at
+SELECT t.event, coalesce(c.request,
+           left(encode(sha256(uuid_send(t.id) || timestamptz_send(c.at) || textsend(c.gate)), 'hex'), 32)::uuid),
+       t.id, t.seat, t.type, false, false, c.offline, c.gate, c.at, c.api_key, c.recorded_at
   FROM ledger.checkins c JOIN ledger.tickets t ON t.id = c.ticket
  WHERE (c.offline OR NOT c.again) AND NOT EXISTS (SELECT 1 FROM ledger.door_scans s
      WHERE s.event = t.event AND NOT s.rehearsal AND s.seat = t.seat AND s.at = c.at AND s.ticket = t.id
