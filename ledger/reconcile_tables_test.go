@@ -106,7 +106,7 @@ var otherTables = map[string]string{
 	`door_scans door_undos door_links`:                            "entries and exits, without amounts",
 	`sandbox_payments sandbox_refunds`:                            "the accounts of the test provider",
 	`billing contacts guests ticket_holders payment_event_bodies`: erasable,
-	`staff_sessions
+	`staff_sessions sellers seller_logos
 	charts sections catalog_version sess idempotency flush_conflicts waitlist api_keys order_states order_transitions
 	checkins rooms room_snapshots room_batches room_lobby room_log room_access ticket_rules ticket_offers ticket_transfers
 	function_sets business_day_ends limits_key event_pictures event_changes mails mail_notices mail_switch identity

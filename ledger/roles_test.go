@@ -336,6 +336,7 @@ settlement_files       ----     R---     R---     R---     R---
 settlement_lines       ----     R---     R---     R---     R---
 settlement_repeats     ----     R---     R---     R---     R---
 settlement_withdrawals ----     R---     R---     R---     R---
+staff_sessions         RI-D     ----     ----     ----     ----
 ticket_holders         ----     RIU-     ----     ----     ----
 ticket_offers          ----     RIU-     R---     R---     R---
 ticket_rules           ----     RIU-     R---     R---     R---
@@ -345,6 +346,7 @@ transfers              ----     RI--     R---     R---     R---
 v_accounts             ----     R---     R---     R---     R---
 v_clearing             ----     R---     R---     R---     R---
 v_clearing_accounts    ----     R---     R---     R---     R---
+v_door_scans           ----     R---     R---     R---     R---
 v_invoice_breaks       ----     R---     R---     R---     R---
 v_invoice_sales        ----     R---     R---     R---     R---
 v_line_taxes           R---     R---     R---     R---     R---

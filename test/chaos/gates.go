@@ -39,10 +39,10 @@ func (d *deployment) checkTickets(ctx context.Context, r *Report) error {
 	for _, entrance := range []struct {
 		name     string
 		scan     func(context.Context, []receipt) ([]bool, error)
-		earlier  []receipt // tickets that this entrance accepted before
+		earlier  []receipt // earlier entries, which the entrance knows
 		admitted *int
 	}{
-		{"the gate", d.scanAtGate, nil, &r.Tickets.Gate},
+		{"the gate", d.scanAtGate, d.entered, &r.Tickets.Gate},
 		{"the online check-in", d.scanOnline, d.entered, &r.Tickets.Online},
 	} {
 		green, err := entrance.scan(ctx, tickets)

@@ -184,7 +184,7 @@ func TestListNoticesThatASaleOpens(t *testing.T) {
 		opens := time.Now().Add(time.Hour).UTC().Format(time.RFC3339)
 		c.docs["/v1/events"] = `{"events":[` + eventJSON("rock", `,"opens_at":"`+opens+`"`) + `]}`
 		expectPage(t, h, "/events", 200, "<mark>")
-		time.Sleep(2 * time.Hour)
+		<-time.After(2 * time.Hour) // advances the fake clock
 		expectPage(t, h, "/events", 200, "!<mark>")
 	})
 }
