@@ -26,6 +26,6 @@ func TestMailLinkOpensOrderInAnotherBrowser(t *testing.T) {
 	laptop.do("read the mail", chromedp.Navigate(eval[string](laptop, `document.querySelector('iframe').src`)))
 	laptop.auditScreens("the mail")
 	laptop.do("follow its button",
-		chromedp.Navigate(eval[string](laptop, `document.querySelector('a[href*="/o/#"]').href`)))
+		chromedp.Navigate(eval[string](laptop, `document.querySelector('a[href*="/o/"]').href`)))
 	laptop.until("see the tickets", `document.querySelectorAll('.ticket img').length === 2`)
 }
