@@ -6,7 +6,8 @@
 -- Existing tickets get 0, which does not rewrite the table.
 ALTER TABLE ledger.tickets ADD COLUMN IF NOT EXISTS xact bigint NOT NULL DEFAULT 0;
 ALTER TABLE ledger.tickets ALTER COLUMN xact SET DEFAULT pg_current_xact_id()::text::bigint;
-COMMENT ON COLUMN ledger.tickets.xact IS 'The transaction that last issued or voided the ticket, for the change feed of scanners.';
+COMMENT ON COLUMN ledger.tickets.xact IS
+    'The transaction that last issued or voided the ticket, for the change feed of scanners.';
 -- The condition is always true. It keeps other queries about an event from using the index.
 DROP INDEX CONCURRENTLY IF EXISTS ledger.tickets_xact;
 CREATE INDEX CONCURRENTLY tickets_xact ON ledger.tickets (event, xact) WHERE xact >= 0;
@@ -31,7 +32,8 @@ CREATE INDEX IF NOT EXISTS door_scans_seat ON ledger.door_scans (event, rehearsa
 CREATE INDEX IF NOT EXISTS door_scans_xact ON ledger.door_scans (event, xact) WHERE xact >= 0;
 CREATE OR REPLACE TRIGGER append_only BEFORE UPDATE OR DELETE OR TRUNCATE ON ledger.door_scans
     FOR EACH STATEMENT EXECUTE FUNCTION ledger.forbid_mutation();
-COMMENT ON TABLE ledger.door_scans IS 'Each entry and exit at a door. Append-only. v_door_scans omits those that were undone.';
+COMMENT ON TABLE ledger.door_scans IS
+    'Each entry and exit at a door. Append-only. v_door_scans omits those that were undone.';
 COMMENT ON COLUMN ledger.door_scans.event IS 'The event''s number.';
 COMMENT ON COLUMN ledger.door_scans.id IS 'The ID that the scanner chose, which makes a retry harmless.';
 COMMENT ON COLUMN ledger.door_scans.ticket IS 'The scanned ticket.';
@@ -81,7 +83,8 @@ CREATE TABLE IF NOT EXISTS ledger.door_links (
     revoked_at timestamptz
 );
 CREATE INDEX IF NOT EXISTS door_links_event ON ledger.door_links (event) WHERE revoked_at IS NULL;
-COMMENT ON TABLE ledger.door_links IS 'Links with which door staff scan tickets. A link''s secret is its signed ID, and is not stored.';
+COMMENT ON TABLE ledger.door_links IS
+    'Links with which door staff scan tickets. A link''s secret is its signed ID, and is not stored.';
 COMMENT ON COLUMN ledger.door_links.id IS 'The ID of the link.';
 COMMENT ON COLUMN ledger.door_links.event IS 'The event''s number.';
 COMMENT ON COLUMN ledger.door_links.name IS 'The name of the gate.';

@@ -1,5 +1,5 @@
-// Package roomevents tells apart the events that share a waiting room. stockd lists them in its sync responses, and a
-// [Selector] finds a visitor's event from the requested path. A lookup never causes a request or a cache entry, so
+// Package roomevents distinguishes the events that share a waiting room. stockd lists them in its sync responses, and
+// a [Selector] finds a visitor's event from the requested path. A lookup never causes a request or a cache entry, so
 // invented slugs cost nothing.
 package roomevents
 
