@@ -138,6 +138,9 @@ func (b *buyer) callOnHold(ctx context.Context, h heldSeats, v verb, call func(*
 	case p != nil && (p.Status == http.StatusNotFound || p.Status == http.StatusGone || p.Kind() == "hold-not-yours"):
 		o.verb = verbGone
 		b.crowd.tally.failed("%s: an acknowledged hold was lost: %v", b.endpoint.name, err)
+	case p != nil && expiredDuringCall(p, time.Since(from)):
+		o.verb = verbDrop
+		b.crowd.tally.note("orders that expired during an outage")
 	case p != nil:
 		b.crowd.tally.failed("%s: %v", b.endpoint.name, err)
 		return false
@@ -147,6 +150,12 @@ func (b *buyer) callOnHold(ctx context.Context, h heldSeats, v verb, call func(*
 		b.crowd.history.add(h.labels(), o, from, time.Now())
 	}
 	return err == nil
+}
+
+// expiredDuringCall reports whether an order expired because an outage delayed the response to its payment request
+// until after the payment deadline. That is correct, whereas an earlier expiry is a failure.
+func expiredDuringCall(p *shop.Problem, took time.Duration) bool {
+	return took >= paymentDeadline && p.Kind() == "illegal-transition" && p.Detail == "The order is expired."
 }
 
 // lateOneIn sets how often a payment succeeds only after its order has expired: with probability 1/lateOneIn.

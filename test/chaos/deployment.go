@@ -59,7 +59,10 @@ type deployment struct {
 // settings overrides the nodes' defaults. Nodes rebalance sooner, so that a node's join completes within a run, and
 // they wait less long for a payment whose webhook is lost.
 var settings = map[string]string{"balance_after": `"3s"`, "move_cooldown": `"5s"`, "hot_stay": `"1s"`,
-	"payment_deadline": `"20s"`}
+	"payment_deadline": strconv.Quote(paymentDeadline.String())}
+
+// paymentDeadline is how long a payment attempt may take before its order expires.
+const paymentDeadline = 20 * time.Second
 
 // start starts a deployment and its simulated buyers.
 func start(ctx context.Context, o Options, needs requirement) (d *deployment, err error) {
