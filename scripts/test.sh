@@ -24,8 +24,9 @@ done
 log=$(mktemp)
 trap 'rm -f "$log"' EXIT
 
+# `make check` runs go vet.
 status=0
-go test -json -p "$jobs" "${packages[@]}" "$@" >"$log" || status=$?
+go test -json -vet=off -p "$jobs" "${packages[@]}" "$@" >"$log" || status=$?
 
 go run ./scripts/summary -allow-skips="$allow_skips" <"$log" || status=1
 exit "$status"
