@@ -1,4 +1,6 @@
-package paper
+// Package exif applies the orientation tag of a JPEG file. Phones store photos sideways, and browsers turn them by
+// this tag.
+package exif
 
 import (
 	"bytes"
@@ -7,9 +9,8 @@ import (
 	"image/color"
 )
 
-// exifOrientation returns the Exif orientation of a JPEG file, 1 to 8, or 1 if it has none. Phones store photos
-// sideways, and browsers turn them by this tag.
-func exifOrientation(file []byte) int {
+// readOrientation returns the Exif orientation of a JPEG file, 1 to 8, or 1 if it has none.
+func readOrientation(file []byte) int {
 	const orientationTag, entrySize = 0x0112, 12
 	_, tiff, _ := bytes.Cut(file, []byte("Exif\x00\x00"))
 	if len(tiff) < 8 {
@@ -29,8 +30,9 @@ func exifOrientation(file []byte) int {
 	return 1
 }
 
-// turnUpright applies an Exif orientation to an image whose bounds start at the origin.
-func turnUpright(img image.Image, orientation int) image.Image {
+// TurnUpright applies the orientation of a JPEG file to the image that was decoded from it.
+func TurnUpright(img image.Image, file []byte) image.Image {
+	orientation := readOrientation(file)
 	if orientation == 1 {
 		return img
 	}

@@ -11,6 +11,8 @@ import (
 
 	"golang.org/x/image/draw"
 	"golang.org/x/image/webp"
+
+	"ticketrush/internal/exif"
 )
 
 // Limits of an uploaded logo. The pixel limits bound the memory for decoding it.
@@ -88,6 +90,9 @@ func decodeLogo(file []byte) (_ image.Image, reason string) {
 	decoded, err := format.decode(bytes.NewReader(file))
 	if err != nil {
 		return nil, damaged
+	}
+	if mediaType == "image/jpeg" {
+		decoded = exif.TurnUpright(decoded, file)
 	}
 	return decoded, ""
 }

@@ -11,6 +11,7 @@ import (
 	"golang.org/x/image/draw"
 	_ "golang.org/x/image/webp" // registers the format
 
+	"ticketrush/internal/exif"
 	"ticketrush/stockd/ticket/paper/pdf"
 )
 
@@ -68,7 +69,7 @@ func decodeImage(file []byte) (image.Image, error) {
 	}
 	decoded, _, err := image.Decode(bytes.NewReader(file))
 	if err == nil && format == "jpeg" {
-		decoded = turnUpright(decoded, exifOrientation(file))
+		decoded = exif.TurnUpright(decoded, file)
 	}
 	return decoded, err
 }
