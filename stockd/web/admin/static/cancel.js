@@ -19,7 +19,7 @@ export async function confirmCancellation(event) {
     element('p', {}, element('b', {}, orders ? `This refunds ${count(orders, 'order')}, ${money(amount, currency)}. `
       : 'There are no paid orders to refund. '),
     orders > 0 && (event.goods ? 'That includes orders that you have shipped.' : 'All tickets become void.')),
-    reasonField({required: true, help: 'Buyers read it.'}),
+    reasonField({required: true, help: 'Buyers read it in the cancellation mail.'}),
     check('I know that this is final', 'sure', {required: true}));
 }
 

@@ -41,6 +41,9 @@ const paidAtCounter = (order) => order.payments.some((p) => p.provider === 'desk
 /** @param {Order} order */
 const paidExternally = (order) => order.payments.some((p) => p.reference);
 
+/** The number that is printed on a general admission ticket. */
+const unitOf = (/** @type {Line} */ line) => (line.unit && !line.sku ? `, no. ${line.unit}` : '');
+
 /** @param {Line[]} lines */
 const totalOf = (lines) => lines.reduce((total, line) => total + cost(line.price), 0);
 
@@ -88,7 +91,7 @@ function selection(order, kind, method) {
     const label = check(text, name, {checked});
     return [label, label.querySelector('input')];
   };
-  const rows = lines.map((line) => checkbox(twoLines(`${placeOf(line)}, ${line.type}: ${
+  const rows = lines.map((line) => checkbox(twoLines(`${placeOf(line)}${unitOf(line)}, ${line.type}: ${
     money(cost(line.price), order.currency)}`,
   [line.checked_in && 'Checked in', line.transferred && 'Transferred'].filter(Boolean).join(' · ')),
   'line', lines.length === 1));
@@ -121,7 +124,7 @@ function selection(order, kind, method) {
   return {selected, fields: [
     group(wordFor(kind, 'Tickets to refund'), lines.length > 1 && allLabel,
       div('refund-lines', rows.map(([label]) => label))),
-    reasonField({help: 'Optional. The buyer can see it.'}), restockLabel, summary]};
+    reasonField({help: 'Optional. The buyer gets no mail, but can read it through the API.'}), restockLabel, summary]};
 }
 
 /**

@@ -109,7 +109,9 @@ const cards = (saved, logo) => [
   card('Who sells', grid(
     field('Legal name', 'name', {required: true, value: saved.name, help: 'Buyers make their contract with it.'}),
     field('E-mail address', 'email', {inputMode: 'email', value: saved.email, help: 'For buyers’ questions'})),
-  field('Postal address', 'address', {rows: 3, value: saved.address})),
+  field('Postal address', 'address', {rows: 3, value: saved.address}),
+  hint('If the operator has set up invoices, they and the receipts name the invoice issuer instead. '
+    + 'Ask the operator to keep both the same.')),
   card('Branding', logo, grid(colourField(saved.colour),
     field('Sender name', 'sender_name', {value: saved.sender_name, help: 'Of mails. Empty: the legal name'}))),
   card('Legal pages', hint('The checkout asks buyers to accept the terms, and each order records their version.'),
