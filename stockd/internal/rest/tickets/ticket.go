@@ -32,6 +32,8 @@ type TicketDoc struct {
 	Offer      *offerDoc `json:"offer,omitempty"`
 	Token      string    `json:"token,omitempty"`
 	Event      string    `json:"event"`
+	// OrderNumber is the number that the ticket's PDF shows, and that the door and support search for.
+	OrderNumber string `json:"order_number"`
 	// The remaining number of name changes and transfers, and the URLs of the ticket in each format.
 	NameChangesLeft int32  `json:"name_changes_left"`
 	TransfersLeft   int32  `json:"transfers_left"`
@@ -64,7 +66,7 @@ func (s *Server) ticketDoc(ev *rest.Event, rules ledger.TicketRules, t *ledger.T
 		State:      rest.TicketValid,
 		VoidReason: t.VoidReason, Holder: t.Holder, CheckedIn: t.CheckedIn && !rest.IsVoid(t),
 		NeedsName: needsName(rules, t), Event: rest.PrefixEvent + ev.ID.String(), SVG: at + ".svg", PNG: at + ".png",
-		PDF: at + ".pdf", Page: at + ".html"}
+		PDF: at + ".pdf", Page: at + ".html", OrderNumber: rest.OrderNumber(t.OrderID)}
 	if rest.IsVoid(t) {
 		doc.State = rest.TicketVoid
 	}

@@ -54,7 +54,8 @@ export async function ticketElement(ticket, at) {
   li.dataset.ticket = ticket.id;
   const text = ticketText(ticket, at.event);
   text.prepend(make('span', 'count'));
-  text.append(make('code', '', ticket.id.slice(-12)));
+  const number = ticket.order_number ?? at.order?.number; // door staff and support search for it
+  if (number) text.append(make('span', 'when', `${t('order.number')} `, make('code', {dir: 'ltr'}, number)));
   const more = make('div', 'more', ...ticket.checked_in
     ? [make('p', 'hint', t('problem.ticket-refused.checked-in'))]
     : [holderForm(ticket, at), giveForm(ticket, at), returnForm(ticket, at)]);
