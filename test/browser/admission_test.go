@@ -66,7 +66,8 @@ func TestShopChoice(t *testing.T) {
 	for name, test := range map[string]func(*testing.T, demoInfo, *fan){
 		"list": testAdmissionList, "mixed": testSeatsWithAreas, "code": testCodeForTwo, "hall": testSmallHall,
 		"checkout": testCheckoutForm, "shortage": testSoldOutArea, "soldout": testSoldOutEvent,
-		"cancelled": testCancelledEvent, "noscript": testAreasWithoutJavaScript,
+		"cancelled": testCancelledEvent, "noscript": testAreasWithoutJavaScript, "late": testEventLoadsLate,
+		"extended": testSaleIsExtended, "typo": testDetailsOfOpenOrder, "days": testDayTicket,
 	} {
 		t.Run(name, func(t *testing.T) { test(t, demo, newFan(t, chromium, name, 390)) })
 	}
@@ -97,6 +98,14 @@ func testAdmissionList(t *testing.T, demo demoInfo, f *fan) {
 	f.do("read it in Arabic", click("#release"), visible("#areas"), acceptLanguage("ar"))
 	f.openList(shop)
 	f.checkWithAxe("a list in Arabic")
+}
+
+func testDayTicket(t *testing.T, demo demoInfo, f *fan) {
+	f.openList(startFestival(t, demo, "pass"))
+	f.do("choose a pass", increment("#areas", "Weekend · Full pass"))
+	f.buyChoice()
+	f.until("read the days", `/^Fri, Jul 20\s–\sSun, Jul 22/.test(document.querySelector('.ticket .when').textContent)`)
+	f.expectText(".ticket code", eval[string](f, `document.querySelector('#number').textContent`))
 }
 
 func testAreasWithoutJavaScript(t *testing.T, demo demoInfo, f *fan) {

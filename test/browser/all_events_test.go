@@ -68,10 +68,13 @@ func TestOneShopForAllEvents(t *testing.T) {
 	ada.do("hold both tickets", more, more, click("#picked-hold"), visible("#buyer"))
 	ada.until("store the hold for its event", `localStorage.hold_of_jazz !== undefined`)
 	ada.submitOrder()
+	ada.do("fail to load the order's event", failRequests(`/v1/events/evt_\w+(-\w+)*$`))
 	ada.payAndAwaitTickets()
 	ada.until("see the order's event, and release the slot", `!localStorage.hold_of_jazz &&
 		document.querySelector('.mark').pathname === '/events/jazz' &&
 		performance.getEntriesByName(location.origin + '/release?room=demo').length === 1`)
+	ada.do("open the order without its event", injectScript(`window.repaired = true`),
+		chromedp.Navigate(demo.Site+"/tickets?order="+eval[string](ada, `new URLSearchParams(location.search).get('order')`)))
 	ada.expectText(".mark", "Yard jazz")
 
 	open("/events/jazz", "#headline", "Sold out")

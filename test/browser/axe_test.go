@@ -36,13 +36,17 @@ func (f *fan) checkWithAxe(what string) {
 	// axe needs JavaScript. Enabling it now does not run the scripts that the page skipped while loading.
 	f.do("let axe run", command(emulation.SetScriptExecutionDisabled, emulation.SetScriptExecutionDisabledParams{}))
 	found := eval[[]string](f, fmt.Sprintf(`(async () => { %s
+		let {violations} = await axe.run(document, {%s runOnly: ['wcag2a', 'wcag2aa', 'wcag21a', 'wcag21aa', 'wcag22aa', 'best-practice'], resultTypes: ['violations']});
 		// A control that is scrolled halfway under the shop's bar is not too small. TestSummaryBar checks the overlap.
 		const bar = document.querySelector('.shop #bar');
-		bar?.style.setProperty('position', 'static');
-		const found = await axe.run(document, {%s runOnly: ['wcag2a', 'wcag2aa', 'wcag21a', 'wcag21aa', 'wcag22aa', 'best-practice'], resultTypes: ['violations']});
+		if (bar && violations.some((v) => v.id === 'target-size')) {
+			bar.style.setProperty('position', 'static');
+			const sizes = await axe.run(document, {runOnly: ['target-size']});
+			violations = [...violations.filter((v) => v.id !== 'target-size'), ...sizes.violations];
+			bar.style.removeProperty('position');
+		}
 		delete window.axe;
-		bar?.style.removeProperty('position');
-		return found.violations.flatMap((v) => v.nodes.map((n) => v.id + ': ' + n.html + ' ' + n.failureSummary)); })()`, script, rules))
+		return violations.flatMap((v) => v.nodes.map((n) => v.id + ': ' + n.html + ' ' + n.failureSummary)); })()`, script, rules))
 	if f.scriptless {
 		f.do("go on without scripts", withoutJavaScript())
 	}

@@ -106,7 +106,7 @@ func testBarStaysVisible(f *fan, shop demoInfo) {
 	for _, l := range screenProfiles[1:4] {
 		f.setScreen(l)
 		f.checkLayout("the page's end just above the bar, "+l.Name,
-			`(scrollTo(0, 9999), Math.abs(box('#bar').top - box('#sale-code').bottom - 15) < 15)`)
+			`(scrollTo(0, 9999), Math.abs(box('#bar').top - box('.seller').bottom) < 2)`)
 		f.checkLayout("room for each part of the list, "+l.Name, `all('#picked :is(.what, select, .cost, button)').every(
 			(e, _, parts) => inside(e, '#picked') && !parts.some((other) => other !== e && overlap(e, other)))`)
 		f.checkLayout("no focus under the bar, "+l.Name,

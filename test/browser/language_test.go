@@ -15,7 +15,7 @@ var (
 	englishWord = regexp.MustCompile(`(?i)\s(the|your?|to|for|of|and|is|we|this|seats?|row|order|pay|from|adult|\w+day)\s`)
 	// untranslated matches text that no locale changes: the organiser's names, the Escape key, email addresses and IDs.
 	untranslated = regexp.MustCompile(`Club night|The Club|Left-hand <b>box</b>|Dance floor|Front|Back|Floor|` +
-		`ticketrush|Esc(ape)?|[\w•]+@[\w.]+|[a-z]+_[\w-]{12,}|[0-9a-f]{12}`)
+		`Demo Arena Ltd|Example Street|ticketrush|Esc(ape)?|[\w•]+@[\w.]+|[a-z]+_[\w-]{12,}|[0-9a-f]{12}`)
 )
 
 // checkTranslated checks the page's language and direction, and that no title, text or label is English, even if

@@ -25,8 +25,10 @@ func testSoldOutArea(t *testing.T, demo demoInfo, f *fan) {
 	f.auditShopPage("one area is gone")
 	f.do("wait", click("#picked-hold"), visible("#again"), hidden("#bar"))
 	f.auditShopPage("waiting for an area")
+	f.do("change the choice", increment("#areas", "Saturday · adult"), hidden("#again"))
+	f.do("wait again", click("#picked-hold"), visible("#again"))
 	shop.callAsOperator(t, "DELETE", friday, "")
-	f.expectText("#held-total", "€100.00")
+	f.expectText("#held-total", "€155.00")
 }
 
 // testSoldOutEvent sells the last tickets while the shop is open, and returns to an order that was given up.
@@ -58,6 +60,7 @@ func testSoldOutEvent(t *testing.T, demo demoInfo, f *fan) {
 	f.auditShopPage("an order of a sold-out event")
 
 	f.openMap(startClubShop(t, demo, "full", nil))
+	f.do("filter by a price without seats", click(`.chip[value="Floor"]`))
 	demo.callAsOperator(t, "PUT", "/v1/events/full/allocations/house", `{"access":"nobody"}`)
 	demo.callAsOperator(t, "POST", "/v1/events/full/moves", `{"to":"house","quantity":70}`)
 	f.expectText("#heading", "Sold out")

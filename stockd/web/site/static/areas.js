@@ -23,6 +23,7 @@ class Row {
   quantity = 0;
   #host;
   #used = false; // a stepper that the visitor has used stays, because it may have the focus
+  #days = make('small');
   #price = make('span', 'price');
   #stepper;
   #wait;
@@ -42,9 +43,8 @@ class Row {
     const ariaLabel = dotted(t('sale.wait'), name);
     this.#wait = make('button', {type: 'button', className: 'button quiet', ariaLabel, onclick: () => this.select()},
       t('sale.wait'));
-    const days = daysText(host.event(), type.name);
     /** @type {HTMLElement} */
-    this.node = make('div', 'row', make('div', 'what', ...title, days && make('small', '', days), this.#price),
+    this.node = make('div', 'row', make('div', 'what', ...title, this.#days, this.#price),
       this.#stepper.node, this.#wait);
   }
 
@@ -67,6 +67,8 @@ class Row {
   update() {
     const {house} = this.#host;
     const {category, zones: [{free}]} = this.area;
+    this.#days.textContent = daysText(this.#host.event(), this.type.name);
+    this.#days.hidden = !this.#days.textContent;
     this.#price.replaceChildren(
       ...priceNodes(house.money(house.price(category, this.type)), house.listPriceText(category, this.type)));
     this.#stepper.show(this.quantity);

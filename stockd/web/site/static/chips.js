@@ -35,8 +35,11 @@ export class Chips {
   wanted = (category) => !this.#pressed.size || this.#pressed.has(category);
 
   refresh() {
+    const house = this.#house;
+    const all = supply(house.zones);
+    if (!all.free && !all.held) this.#pressed.clear(); // a sold-out event hides the chips with the map
     for (const {index, button, price, note, zones} of this.#chips) {
-      const house = this.#house;
+      button.ariaPressed = this.#pressed.has(index);
       price.replaceChildren(...priceNodes(house.priceText(index), house.listPriceText(index, house.typesOf(index)[0])));
       const {free} = supply(zones);
       const state = scarcityText(zones);

@@ -20,7 +20,7 @@ export class Choice {
 
   constructor(shop) {
     const {house} = shop;
-    Object.assign(this, {shop, house, best: new Best(shop, () => this.draw())});
+    Object.assign(this, {shop, house, best: new Best(shop, () => this.#edited())});
     this.list = new AreaList($('areas'), {
       house, event: () => shop.sale, mayAdd: () => shop.mayAdd(this.size), changed: () => this.#quantityChanged(),
     });
@@ -29,6 +29,7 @@ export class Choice {
     $('standing').hidden = !this.list.areas.length;
     $('standing-title').classList.toggle('unseen', !seated);
     $('areas').classList.toggle('titled', seated);
+    $('choose').addEventListener('change', () => this.#edited());
     onSubmit('best', () => this.best.find());
     onSubmit('picked', () => this.#hold());
     this.draw();
@@ -45,9 +46,15 @@ export class Choice {
     this.#drawPicked();
   }
 
+  /** Stops waiting for returned tickets, because the retries would request the previous choice. */
+  #edited() {
+    this.shop.again.stop();
+    this.draw();
+  }
+
   #quantityChanged() {
     this.shop.clearNotice();
-    this.draw();
+    this.#edited();
     this.shop.redraw();
   }
 
@@ -69,6 +76,7 @@ export class Choice {
     else if (!shop.mayAdd(this.size)) return;
     else this.#picked.set(seat.id, {seat, type: this.house.typesOf(seat.category)[0]});
     notice('');
+    shop.again.stop();
     this.#drawPicked();
   }
 
@@ -97,7 +105,7 @@ export class Choice {
 
   /** Scrolls to general admission if only it has the wanted prices. */
   filterChanged() {
-    this.draw();
+    this.#edited();
     this.shop.redraw();
     if (!this.best.filtered.length) $('standing').scrollIntoView({block: 'nearest'});
   }
@@ -169,7 +177,6 @@ export class Choice {
     select.addEventListener('change', () => {
       item.type = types[select.selectedIndex];
       cost.replaceChildren(...price());
-      this.draw();
     });
     const remove = make('button', {type: 'button', ariaLabel: t('buy.remove', {place: placeText(seat)})}, '×');
     remove.addEventListener('click', () => {

@@ -1,12 +1,13 @@
 // The hold on the screen: its seats, its clock, more time, payment, release.
 import {showBar} from './bar.js';
 import {connectBuyerForm} from './buyer.js';
-import {openOrder, pay} from './checkout.js';
+import {cancel, openOrder, pay} from './checkout.js';
 import {daysText} from './days.js';
 import {$, make} from './dom.js';
 import {grouped, summary} from './groups.js';
 import * as holds from './hold.js';
 import {notice} from './notice.js';
+import {orderPath} from './paths.js';
 import {dotted, spaces} from './place.js';
 import {priceNodes} from './price.js';
 import {boxOf, centreOf} from './shape.js';
@@ -24,6 +25,11 @@ function buyerOf(form) {
     ['name', 'email', 'company', 'address', 'country', 'vat_id'].map((field) => form.get(field).trim());
   if (!(company + address + vat)) return {name, email}; // a country alone may be autofilled
   return {name, email, billing: {name: company || name, address, country, vat_id: vat}};
+}
+
+/** An open order keeps the details that it was opened with, so the form must not accept corrections. */
+function lockBuyer(locked) {
+  for (const field of $('buyer').querySelectorAll('.field > :is(input, textarea)')) field.readOnly = locked;
 }
 
 export class Held {
@@ -52,6 +58,7 @@ export class Held {
   show(hold, wish, shown = hold.items) {
     this.#hold = hold;
     this.#order = null;
+    lockBuyer(false);
     this.#life = hold.expires_in_s || 600;
     $('choose').hidden = true;
     $('held').hidden = false;
@@ -184,10 +191,13 @@ export class Held {
     }
   }
 
-  /** Releases the seats. */
+  /** Releases the seats. If they have an order, only its cancellation can do that. */
   async release() {
     try {
-      await holds.release(this.#hold);
+      if (!this.#order) await holds.release(this.#hold);
+      else if (!['cancelled', 'expired'].includes((await cancel(this.#order.id)).state)) {
+        return this.#ordered(this.#order.id); // it was paid meanwhile
+      }
       this.#over(null);
       notice('');
     } catch (e) {
@@ -197,15 +207,17 @@ export class Held {
 
   async #pay(form) {
     $('pay').disabled = true;
+    lockBuyer(true);
     try {
       // An open order has fixed prices. A second click only starts the payment that did not start.
       this.#order ??= await openOrder(this.#hold, buyerOf(form));
       saveVisit({order: this.#order.id, ends: Date.now() + this.#hold.ends - performance.now()});
       const payment = await pay(this.#order.id);
-      location.assign(payment.pay_url || `/tickets?order=${this.#order.id}`);
+      location.assign(payment.pay_url || orderPath(this.#order.id));
     } catch (e) {
       this.#fail(e);
       $('pay').disabled = false;
+      lockBuyer(Boolean(this.#order));
     }
   }
 

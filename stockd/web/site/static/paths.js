@@ -36,3 +36,13 @@ export function buyPath(event) {
   if (!parts) return '/buy/';
   return parts.room ? `/buy/${parts.room}/${parts.slug}/` : `/events/${parts.slug}/buy/`;
 }
+
+/**
+ * Returns the path of an order for the page's event. It names the event, so that the order's page does not depend on
+ * a request that may be rejected under load.
+ * @param {string} id
+ */
+export function orderPath(id) {
+  const parts = pathParts();
+  return `/tickets?order=${id}${parts ? `&event=${parts.slug}` : ''}`;
+}

@@ -17,6 +17,7 @@ import {SeatMap} from './map.js';
 import {showName} from './name.js';
 import {notice} from './notice.js';
 import {backToLine, keepPass} from './pass.js';
+import {allEvents, orderPath} from './paths.js';
 import {placeText} from './place.js';
 import {remedies} from './remedy.js';
 import {t} from './text.js';
@@ -28,6 +29,8 @@ const shop = {event, limit: 6, map: null, availability: null, house: null};
 const reload = [[t('buy.retry'), () => location.reload()]];
 let saleNotice = '';
 let checkCancelled; // set once the sale is over
+let reloadTimer = 0;
+const eventRetry = 5000; // milliseconds
 
 function setMode(mode) {
   $('live').dataset.mode = mode;
@@ -55,7 +58,7 @@ shop.refuse = async (problem, wish, wait = false) => {
   if (problem.body?.cancelled_at) return sale({cancelled_at: problem.body.cancelled_at});
   if (problem.kind === 'admission-required' || problem.kind === 'queued') {
     notice(explain(problem));
-    setTimeout(backToLine, 1200);
+    if (room || !allEvents) setTimeout(backToLine, 1200); // otherwise the reload would only clear the notice
     return;
   }
   const {kind, body} = problem;
@@ -183,6 +186,11 @@ function sale(change) {
   checkCancelled();
 }
 
+function stateChanged(state) {
+  sale({state});
+  if (state === 'on_sale' && saleOf(shop.sale).over) reloadEventIn(eventRetry * Math.random()); // it was extended
+}
+
 function showSaleNotice(text) {
   saleNotice = text;
   notice(text);
@@ -193,12 +201,26 @@ function showEvent(body) {
   $('meta').textContent = whenAndWhere(body);
   $('email-for').textContent = t(body.mail ? 'buy.email_mail' : 'buy.email_no_mail');
   shop.limit = body.limits?.tid || body.limits?.account || shop.limit;
-  sale(body);
+  sale({...body, sales_until: body.sales_until});
+  const left = Date.parse(body.sales_until) - Date.now();
+  if (left > 0) reloadEventIn(Math.min(left, 2 ** 31 - 1)); // the organiser may have extended the sale by then
+}
+
+/** Loads the event after a delay in milliseconds, and retries until that succeeds. */
+function reloadEventIn(delay) {
+  clearTimeout(reloadTimer);
+  reloadTimer = setTimeout(async () => {
+    // The query avoids the cached response from which the page was built.
+    const about = await get(`/v1/events/${event}?again`).catch(() => null);
+    if (!about) return reloadEventIn(eventRetry * (1 + Math.random()));
+    showEvent({...about.body, state: shop.availability.state ?? about.body.state});
+    return shop.choice.draw();
+  }, delay);
 }
 
 async function start() {
   keepPass(room, showTurn);
-  shop.availability = new Availability(event, availabilityChanged, setMode, (state) => sale({state}));
+  shop.availability = new Availability(event, availabilityChanged, setMode, stateChanged);
   const own = always['X-Sale-Code'] ? '?with-code' : ''; // the map that the HTML preloads lacks the code's prices
   // The visitor can buy as soon as the map is there, even if the other two calls fail.
   const [map, about] = await Promise.all([
@@ -206,6 +228,10 @@ async function start() {
   const house = new House(map.body, shop.availability);
   shop.house = house;
   if (about) showEvent(about.body);
+  else {
+    if (shop.availability.state) sale({state: shop.availability.state});
+    reloadEventIn(eventRetry * Math.random());
+  }
   house.reprice(about?.body.prices ?? []); // caches keep the map longer than the event
   shop.chips = new Chips(house, () => shop.choice.filterChanged());
   shop.held = new Held(shop);
@@ -236,7 +262,7 @@ function addMap(house) {
 
 /** Links to an order that waits for its payment. */
 shop.unfinished = (order) => notice(t('buy.unfinished'),
-  {ways: [[t('buy.continue'), () => location.assign(`/tickets?order=${order}`)]]});
+  {ways: [[t('buy.continue'), () => location.assign(orderPath(order))]]});
 
 /** Shows a hold that this browser already has, also from another tab. */
 async function showOld() {

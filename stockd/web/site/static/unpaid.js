@@ -1,8 +1,8 @@
 // An order that waits for its payment: says where the payment stands, and offers to pay or to release the seats.
 import {cancel, pay} from './checkout.js';
 import {take} from './hold.js';
-import {buttons, fail, say, wake} from './page.js';
-import {buyPath} from './paths.js';
+import {buttons, eventOf, fail, say, wake} from './page.js';
+import {allEvents, buyPath} from './paths.js';
 import {sentences, t} from './text.js';
 
 // How the buyer came back from the bank: made, cancelled, or null.
@@ -56,6 +56,8 @@ async function release(order) {
 
 /** Holds the same seats for a new order, as far as they are free. */
 async function bookAgain(order) {
+  // Until the order's event has loaded, the page may still have the shop's home event.
+  if (allEvents && !(await eventOf(order.event)).id) return;
   if (!await release(order)) return;
   const items = order.lines.map(({seat, area, type}) => (seat ? {seat, type} : {area, type}));
   await take(document.body.dataset.event, {items, on_conflict: 'fail'}).catch(() => {}); // the shop shows what is free
