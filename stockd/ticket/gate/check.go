@@ -233,10 +233,11 @@ func (c *Checker) Check(text string, now time.Time) (Verdict, error) {
 	if v.Result != OK {
 		return v, nil
 	}
-	if err := c.log.addSeat(v.Ticket, seatKey{code.Event, code.Seat}); err != nil {
+	seat := seatKey{code.Event, code.Seat}
+	if err := c.log.addSeat(v.Ticket, seat, c.bundle.validity().DaysOf(code.Type)); err != nil {
 		return Verdict{}, err
 	}
-	first, before := c.bundle.firstEntry(code, c.log.bySeat[seatKey{code.Event, code.Seat}], now)
+	first, before := c.bundle.firstEntry(code, c.log.bySeat[seat], now)
 	if _, _, err := c.log.Add(Scan{Ticket: v.Ticket, Gate: c.gate, At: now}); err != nil {
 		return Verdict{}, err
 	}

@@ -1,9 +1,13 @@
 package gate_test
 
 import (
+	"errors"
+	"fmt"
 	"path/filepath"
 	"testing"
 	"time"
+
+	"github.com/google/uuid"
 
 	"ticketrush/stockd/stock"
 	"ticketrush/stockd/ticket/gate"
@@ -43,6 +47,37 @@ func TestCheckHonoursDaysAndLastScans(t *testing.T) {
 	want(10, gate.OK, "")
 	want(11, gate.Again, "north")
 	want(20, gate.WrongDay, "")
+}
+
+func TestMergeAllowsOneEntryPerDay(t *testing.T) {
+	t.Parallel()
+	hour := func(n time.Duration) time.Time { return night.Add(n * time.Hour) }
+	b, pass, plain := bundle(), ticket(), ticket()
+	b.Days = map[string][]gate.Day{"child": {{From: hour(0), Until: hour(10)}, {From: hour(10), Until: hour(20)}}}
+	plain.Type, plain.Seat = 0, seat+1
+	var logs [][]gate.Scan
+	var seats gate.Seats
+	for name, hours := range map[string][]time.Duration{"north": {1, 11}, "south": {10}} {
+		path := filepath.Join(t.TempDir(), name)
+		log := decryptHolder(t, path)
+		c, err := gate.NewChecker(name, b, log, false)
+		for _, at := range hours {
+			_, passErr := c.Check(pass.Sign(key), hour(at))
+			_, plainErr := c.Check(plain.Sign(key), hour(at))
+			err = errors.Join(err, passErr, plainErr)
+		}
+		if err := errors.Join(err, seats.Read(path)); err != nil {
+			t.Fatal(err)
+		}
+		logs = append(logs, log.Scans())
+	}
+	got := map[uuid.UUID]string{}
+	for _, d := range seats.Doubles(gate.Merge(logs...)) {
+		got[d.Again.Ticket] += fmt.Sprintf("%v-%v ", d.First.At.Sub(night).Hours(), d.Again.At.Sub(night).Hours())
+	}
+	if got[pass.Ticket] != "10-11 " || got[plain.Ticket] != "1-10 1-11 " {
+		t.Errorf("duplicates at the hours %q with days, and %q without", got[pass.Ticket], got[plain.Ticket])
+	}
 }
 
 func TestShortCodeIsRecognized(t *testing.T) {

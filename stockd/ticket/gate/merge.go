@@ -26,12 +26,12 @@ func Merge(logs ...[]Scan) []Scan {
 func Doubles(merged []Scan) (doubles []Double) { return Seats{}.Doubles(merged) }
 
 // Doubles returns the duplicate scans in a merged log, in order. A scan is a duplicate if its ticket or its seat was
-// scanned earlier.
+// scanned earlier, and on the same day if the ticket has days.
 func (seats Seats) Doubles(merged []Scan) (doubles []Double) {
 	first := map[seatKey]Scan{}
 	for _, s := range merged {
 		seat := seats.seatOf(s.Ticket)
-		if f, ok := first[seat]; ok {
+		if f, ok := first[seat]; ok && !seats.newDay(f, s) {
 			doubles = append(doubles, Double{First: f, Again: s})
 			continue
 		}

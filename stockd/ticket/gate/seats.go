@@ -7,9 +7,11 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"slices"
 
 	"github.com/google/uuid"
 
+	"ticketrush/internal/ticketdays"
 	"ticketrush/stockd/stock"
 	"ticketrush/stockd/textfile"
 )
@@ -25,10 +27,12 @@ type seatKey struct {
 type seatRecord struct {
 	Ticket uuid.UUID `json:"ticket"`
 	seatKey
+	Days []int64 `json:"days,omitempty"` // the Unix times at which the ticket's days begin, in ascending order
 }
 
 func (r seatRecord) line() []byte {
-	return fmt.Appendf(nil, `{"ticket":"%s","event":"%s","seat":%d}`+"\n", r.Ticket, r.Event, r.Seat)
+	text, _ := json.Marshal(r) // none of its fields can fail
+	return append(text, '\n')
 }
 
 // Seats maps scanned tickets to their seats, so that a gate can detect two different tickets for one seat. The zero
@@ -38,7 +42,7 @@ func (r seatRecord) line() []byte {
 // synced to disk before its scan, and counts as admitted only if the log has that scan. A crash between the two writes
 // is therefore harmless, as is a seats file that outlives its log.
 type Seats struct {
-	byTicket map[uuid.UUID]seatKey
+	byTicket map[uuid.UUID]seatRecord
 	records  []seatRecord
 }
 
@@ -47,10 +51,17 @@ func SeatsPath(log string) string { return log + ".seats" }
 
 // seatOf returns a ticket's seat. If the seat is unknown, it returns a placeholder that is unique to the ticket.
 func (seats Seats) seatOf(ticket uuid.UUID) seatKey {
-	if seat, ok := seats.byTicket[ticket]; ok {
-		return seat
+	if r, ok := seats.byTicket[ticket]; ok {
+		return r.seatKey
 	}
 	return seatKey{Event: ticket}
+}
+
+// newDay reports whether one of the days of the later scan's ticket has begun since the earlier scan.
+func (seats Seats) newDay(earlier, later Scan) bool {
+	return slices.ContainsFunc(seats.byTicket[later.Ticket].Days, func(start int64) bool {
+		return earlier.At.Unix() < start && start <= later.At.Unix()
+	})
 }
 
 func (seats Seats) has(ticket uuid.UUID) bool {
@@ -60,10 +71,10 @@ func (seats Seats) has(ticket uuid.UUID) bool {
 
 func (seats *Seats) add(r seatRecord) {
 	if seats.byTicket == nil {
-		seats.byTicket = map[uuid.UUID]seatKey{}
+		seats.byTicket = map[uuid.UUID]seatRecord{}
 	}
 	if !seats.has(r.Ticket) {
-		seats.byTicket[r.Ticket], seats.records = r.seatKey, append(seats.records, r)
+		seats.byTicket[r.Ticket], seats.records = r, append(seats.records, r)
 	}
 }
 
@@ -136,12 +147,15 @@ func (l *Log) openSeats(log string) (err error) {
 	return nil
 }
 
-// addSeat stores the seat of a ticket that is about to be scanned. After an error the log is closed.
-func (l *Log) addSeat(ticket uuid.UUID, seat seatKey) error {
+// addSeat stores the seat and days of a ticket that is about to be scanned. After an error the log is closed.
+func (l *Log) addSeat(ticket uuid.UUID, seat seatKey, days []ticketdays.Window) error {
 	if l.seats.has(ticket) {
 		return nil
 	}
-	r := seatRecord{ticket, seat}
+	r := seatRecord{Ticket: ticket, seatKey: seat}
+	for _, day := range days {
+		r.Days = append(r.Days, day.From.Unix())
+	}
 	if err := writeAndSync(l.seatsFile, r.line()); err != nil {
 		return errors.Join(fmt.Errorf("store the seat: %w", err), l.Close())
 	}
