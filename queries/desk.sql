@@ -64,17 +64,23 @@ INSERT INTO ledger.guests(order_id, position, name, email, note, event, list, fi
 SELECT unnest(@orders::uuid[]), generate_subscripts(@orders::uuid[], 1), unnest(@names::text[]),
        '', unnest(@notes::text[]), @event::int, @list::uuid, @fingerprint::uuid;
 
--- Returns an event's guests with their remaining seats. waiting lists their tickets that are not checked in.
+-- Returns an event's guests with their remaining seats. waiting lists their tickets that are not checked in, entered
+-- the others, and entered_at the Unix time of each one's latest entry.
 -- name: Guests :many
 SELECT g.order_id, g.list, g.fingerprint, g.name, g.email, g.note,
        (SELECT b.sealed FROM ledger.contacts b WHERE b.order_id = g.order_id)::bytea AS contact,
        ARRAY(SELECT l.seat FROM ledger.order_lines l WHERE l.order_id = g.order_id AND l.refund IS NULL
               ORDER BY l.seat)::bigint[] AS seats,
        (SELECT min(l.type) FROM ledger.order_lines l WHERE l.order_id = g.order_id)::smallint AS type,
-       n.arrived::int AS arrived, coalesce(n.waiting, '{}')::uuid[] AS waiting
+       n.arrived::int AS arrived, coalesce(n.waiting, '{}')::uuid[] AS waiting,
+       coalesce(n.entered, '{}')::uuid[] AS entered, coalesce(n.entered_at, '{}')::bigint[] AS entered_at
   FROM ledger.guests g,
        LATERAL (SELECT count(*) FILTER (WHERE t.checked_in) AS arrived,
-                       array_agg(t.id ORDER BY t.seat) FILTER (WHERE NOT t.checked_in) AS waiting
+                       array_agg(t.id ORDER BY t.seat) FILTER (WHERE NOT t.checked_in) AS waiting,
+                       array_agg(t.id ORDER BY t.seat) FILTER (WHERE t.checked_in) AS entered,
+                       array_agg((SELECT coalesce(floor(extract(epoch FROM max(s.at))), 0) FROM ledger.v_door_scans s
+                                   WHERE s.event = g.event AND NOT s.rehearsal AND s.seat = t.seat AND NOT s.exit)
+                                 ORDER BY t.seat) FILTER (WHERE t.checked_in) AS entered_at
                   FROM (SELECT x.id, x.seat, x.voided_at, ledger.checked_in(x.order_id, x.seat) AS checked_in
                           FROM ledger.tickets x WHERE x.order_id = g.order_id OFFSET 0) t
                  WHERE t.voided_at IS NULL) n

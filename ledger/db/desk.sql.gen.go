@@ -125,10 +125,15 @@ SELECT g.order_id, g.list, g.fingerprint, g.name, g.email, g.note,
        ARRAY(SELECT l.seat FROM ledger.order_lines l WHERE l.order_id = g.order_id AND l.refund IS NULL
               ORDER BY l.seat)::bigint[] AS seats,
        (SELECT min(l.type) FROM ledger.order_lines l WHERE l.order_id = g.order_id)::smallint AS type,
-       n.arrived::int AS arrived, coalesce(n.waiting, '{}')::uuid[] AS waiting
+       n.arrived::int AS arrived, coalesce(n.waiting, '{}')::uuid[] AS waiting,
+       coalesce(n.entered, '{}')::uuid[] AS entered, coalesce(n.entered_at, '{}')::bigint[] AS entered_at
   FROM ledger.guests g,
        LATERAL (SELECT count(*) FILTER (WHERE t.checked_in) AS arrived,
-                       array_agg(t.id ORDER BY t.seat) FILTER (WHERE NOT t.checked_in) AS waiting
+                       array_agg(t.id ORDER BY t.seat) FILTER (WHERE NOT t.checked_in) AS waiting,
+                       array_agg(t.id ORDER BY t.seat) FILTER (WHERE t.checked_in) AS entered,
+                       array_agg((SELECT coalesce(floor(extract(epoch FROM max(s.at))), 0) FROM ledger.v_door_scans s
+                                   WHERE s.event = g.event AND NOT s.rehearsal AND s.seat = t.seat AND NOT s.exit)
+                                 ORDER BY t.seat) FILTER (WHERE t.checked_in) AS entered_at
                   FROM (SELECT x.id, x.seat, x.voided_at, ledger.checked_in(x.order_id, x.seat) AS checked_in
                           FROM ledger.tickets x WHERE x.order_id = g.order_id OFFSET 0) t
                  WHERE t.voided_at IS NULL) n
@@ -147,9 +152,12 @@ type GuestsRow struct {
 	Type        int16
 	Arrived     int32
 	Waiting     []uuid.UUID
+	Entered     []uuid.UUID
+	EnteredAt   []int64
 }
 
-// Returns an event's guests with their remaining seats. waiting lists their tickets that are not checked in.
+// Returns an event's guests with their remaining seats. waiting lists their tickets that are not checked in, entered
+// the others, and entered_at the Unix time of each one's latest entry.
 func (q *Queries) Guests(ctx context.Context, event stock.EventID) ([]GuestsRow, error) {
 	rows, err := q.db.QueryContext(ctx, Guests, event)
 	if err != nil {
@@ -171,6 +179,8 @@ func (q *Queries) Guests(ctx context.Context, event stock.EventID) ([]GuestsRow,
 			&i.Type,
 			&i.Arrived,
 			pq.Array(&i.Waiting),
+			pq.Array(&i.Entered),
+			pq.Array(&i.EnteredAt),
 		); err != nil {
 			return nil, err
 		}

@@ -6,6 +6,7 @@ import (
 	"net/url"
 	"slices"
 	"strings"
+	"time"
 
 	"golang.org/x/text/collate"
 	"golang.org/x/text/language"
@@ -56,9 +57,15 @@ func siteOf(r *http.Request) (string, error) {
 func (s *Server) guestsDoc(ev *rest.Event, guests []ledger.Guest, site string, door bool,
 	by rest.Credential) GuestsDoc {
 	doc := GuestsDoc{Event: rest.PrefixEvent + ev.ID.String(), Guests: []GuestDoc{}}
+	validity, now := ev.Validity(), s.Now()
 	for _, g := range s.Contacts.OpenGuests(guests) {
 		if len(g.Seats) == 0 {
 			continue
+		}
+		for _, day := range validity.DaysOf(g.Type) {
+			if day.Contains(now) {
+				ignoreEntriesBefore(&g, day.From)
+			}
 		}
 		one := GuestDoc{Name: g.Name, Note: g.Note, Tickets: len(g.Seats), Type: rest.NameAt(ev.Types, g.Type),
 			Arrived: g.Arrived, Order: rest.PrefixOrder + g.OrderID.String()}
@@ -76,6 +83,15 @@ func (s *Server) guestsDoc(ev *rest.Event, guests []ledger.Guest, site string, d
 		doc.Guests, doc.Tickets = append(doc.Guests, one), doc.Tickets+one.Tickets
 	}
 	return doc
+}
+
+// ignoreEntriesBefore counts the tickets whose latest entry was before dayStart as not checked in.
+func ignoreEntriesBefore(g *ledger.Guest, dayStart time.Time) {
+	for i, ticket := range g.Entered {
+		if g.EnteredAt[i] < dayStart.Unix() {
+			g.Arrived, g.Waiting = g.Arrived-1, append(g.Waiting, ticket)
+		}
+	}
 }
 
 // ListGuests handles GET /v1/events/{ev}/guests.

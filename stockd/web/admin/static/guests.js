@@ -1,5 +1,6 @@
 // The guest list: free tickets from a table of names or one by one, their links, and the list for the door.
 import {get, post, may, download, keepFresh, pathOf} from './api.js';
+import {checkInGuest} from './checkin.js';
 import {
   element, div, button, card, hint, redraw, rowButton, say, sheetButtons, table, twoLines, warnings,
 } from './dom.js';
@@ -45,9 +46,7 @@ async function inviting({event, again}) {
 
 function actions(event, g, refresh) {
   const checkIn = async () => {
-    const {results: [result]} = await post(pathOf(event, '/checkins'),
-      {gate: 'guest-list', scans: [{ticket: g.waiting[0], at: new Date()}]});
-    say(result.result === 'ok' ? `One ticket of ${g.name} is checked in.` : result.text, result.result !== 'ok');
+    await checkInGuest(event, g);
     await refresh();
   };
   const undo = async () => {
