@@ -134,6 +134,8 @@ POST   /v1/events/{ev}/door/scans                  401    401   401    yes yes  
 POST   /v1/events/{ev}/door/scans/{scan}/undo      401    401   401    yes yes       403        403     403  yes  403     yes  403   401   401
 POST   /v1/events/{ev}/door/lookups                401    401   401    yes yes       403        403     403  yes  403     yes  403   401   401
 GET    /v1/events/{ev}/door/status                 401    401   401    yes yes       403        403     403  yes  403     yes  403   401   401
+GET    /v1/door/                                   yes    yes   yes    yes yes       yes        yes     yes  yes  yes     yes  yes   yes   yes
+GET    /v1/door/worker.js                          yes    yes   yes    yes yes       yes        yes     yes  yes  yes     yes  yes   yes   yes
 POST   /v1/door/session                            yes    yes   yes    yes yes       yes        yes     yes  yes  yes     yes  yes   yes   yes
 DELETE /v1/door/session                            yes    yes   yes    yes yes       yes        yes     yes  yes  yes     yes  yes   yes   yes
 GET    /v1/door/session                            401    401   401    401 401       401        401     401  401  401     401  401   401   401

@@ -48,9 +48,10 @@ func TestContractHasNoDanglingReferences(t *testing.T) {
 	}
 }
 
-// mounted lists the operations that Config.Pages and Config.Admin serve, which are not in the route table.
+// mounted lists the operations that are not in the route table: Config.Pages, Config.Admin and the scanner page.
 var mounted = []string{"GET /sandbox/pay/{payment}", "POST /sandbox/pay/{payment}", "GET /admin", "GET /admin/finance",
-	"GET /admin/keys", "GET /admin/seller", "GET /admin/events", "GET /admin/counter", "GET /admin/orders"}
+	"GET /admin/keys", "GET /admin/seller", "GET /admin/events", "GET /admin/counter", "GET /admin/orders",
+	"GET /v1/door/", "GET /v1/door/worker.js"}
 
 func TestOnlyDocumentedDryRunsReachAHandler(t *testing.T) {
 	t.Parallel()

@@ -2,11 +2,14 @@ package api
 
 import (
 	"bytes"
+	"database/sql"
 	"encoding/json"
 	"fmt"
 	"image"
 	"image/png"
 	"net/http"
+	"path"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -15,7 +18,10 @@ import (
 	"github.com/makiuchi-d/gozxing"
 	"github.com/makiuchi-d/gozxing/qrcode"
 
+	"ticketrush/internal/admission"
+	"ticketrush/ledger/db"
 	"ticketrush/stockd/internal/rest"
+	"ticketrush/stockd/internal/rest/boxoffice"
 	"ticketrush/stockd/ticket/gate"
 )
 
@@ -37,8 +43,32 @@ func TestDoor(t *testing.T) {
 		{"links", (*doorTest).links}, {"scans", (*doorTest).scans}, {"undo", (*doorTest).undo},
 		{"offline", (*doorTest).offline}, {"feed", (*doorTest).feed}, {"lookups", (*doorTest).lookups},
 		{"rehearsal", (*doorTest).rehearsal}, {"frames", (*doorTest).frames}, {"crowd", (*doorTest).crowd},
+		{"guests", (*doorTest).guests}, {"resale", (*doorTest).resale},
 	} {
 		t.Run(test.name, func(t *testing.T) { test.run(newDoorTest(t, c, test.name)) })
+	}
+}
+
+// A phone whose scans are rejected decides by itself, so polls must not use up the allowance for scans.
+func TestDoorPollsAndScansAreLimitedSeparately(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	w.server.writes = rest.NewRateLimiter(1)
+	closed := sql.OpenDB(nil)
+	if err := closed.Close(); err != nil {
+		t.Fatal(err)
+	}
+	w.server.door.Door = &admission.Door{Queries: db.New(closed)} // a request that passes the limit gets 500
+	newPhone := func() option { return header("Cookie", "door="+w.bearer("door", uuid.New())) }
+	north, south := newPhone(), newPhone()
+	for _, request := range [][3]string{{"GET", "/v1/door/status", ""}, {"POST", "/v1/door/scans", "{}"}} {
+		var got []int
+		for _, phone := range []option{north, north, north, south} {
+			got = append(got, w.do(request[0], request[1], request[2], phone).status)
+		}
+		if want := []int{500, 500, 429, 500}; !slices.Equal(got, want) {
+			t.Errorf("%s: statuses %v, want %v", request[1], got, want)
+		}
 	}
 }
 
@@ -52,6 +82,13 @@ func newDoorTest(t *testing.T, c *cluster, slug string) *doorTest {
 	d := &doorTest{cluster: c, t: t, path: "/v1/events/" + slug}
 	c.until("the event is known", func() bool { return c.raw(1, d.path) == http.StatusOK })
 	return d
+}
+
+// backdate moves the event and its days into the past. The nodes notice that a moment later.
+func (d *doorTest) backdate(interval string) {
+	d.execute(fmt.Sprintf(`UPDATE ledger.events SET starts_at = starts_at - d, ends_at = ends_at - d,
+		sales_until = sales_until - d, ver = ver + 1 FROM (SELECT interval '%s' AS d) shift WHERE slug = '%s';
+		UPDATE ledger.catalog_version SET ver = ver + 1`, interval, path.Base(d.path)))
 }
 
 type doorTicket struct {
@@ -158,9 +195,7 @@ func (d *doorTest) links() {
 	d.wantText(d.do(1, "GET", links, "", ops), `{"links":[]}`)
 
 	link = d.do(0, "POST", links, `{"name":"West"}`, ops)
-	d.execute(`UPDATE ledger.events SET starts_at = starts_at - interval '5 days', ends_at = ends_at - interval '5 days',
-		sales_until = sales_until - interval '5 days', ver = ver + 1 WHERE slug = 'links';
-		UPDATE ledger.catalog_version SET ver = ver + 1`)
+	d.backdate("5 days")
 	d.until("the link expires", func() bool { return d.exchange(link).status != http.StatusOK })
 	wantInvalid(d.exchange(link), "expired")
 }
@@ -240,8 +275,8 @@ type doorScan struct {
 
 type doorConflicts struct {
 	Conflicts []struct {
-		Kind string
-		Scan doorScan
+		Kind           string
+		Scan, Previous doorScan
 	}
 }
 
@@ -360,6 +395,70 @@ func (d *doorTest) lookups() {
 			t.Fatal("lookups are not limited")
 		}
 	}
+}
+
+// resale checks that a void ticket is inside only through its own entry, and not through that of the seat's next holder.
+func (d *doorTest) resale() {
+	phone, ada := d.phone("North", false), d.buy("adult", "Ada")
+	wantAda := func(inside string) {
+		d.t.Helper()
+		d.wantText(d.do(0, "POST", "/v1/door/lookups", `{"query":"`+ada.short+`"}`, phone), `"void":"refunded"`,
+			`"inside":`+inside)
+	}
+	d.scan(phone, ada.code, "in", "ok")
+	d.refund(ada)
+	wantAda("true")
+	d.scan(phone, ada.code, "out", "ok")
+	var invited result
+	d.until("the seat is free again", func() bool {
+		invited = d.do(0, "POST", d.path+"/guests", "name,seats\nBob,N-1-1\n", bearerKey(opsKey),
+			header("Content-Type", "text/csv"))
+		return invited.status == http.StatusCreated
+	})
+	d.scanDirectly(0, phone, uuid.NewString(), d.firstGuest().Waiting[0], "in")
+	d.wantCounts(phone, "1 1 0")
+	wantAda("false")
+	d.scan(phone, ada.code, "out", "revoked")
+}
+
+func (d *doorTest) firstGuest() boxoffice.GuestDoc {
+	return decoded[boxoffice.GuestsDoc](d.t, d.do(0, "GET", d.path+"/guests", "", bearerKey(opsKey))).Guests[0]
+}
+
+// guests checks that the guest list expects a guest with a pass on each of its days.
+func (d *doorTest) guests() {
+	t, ops, phone := d.t, bearerKey(opsKey), d.phone("North", false)
+	event := d.do(0, "GET", d.path, "", ops)
+	start, err := time.Parse(time.RFC3339, event.string("starts_at"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	date := func(day int) string { return start.AddDate(0, 0, day).Format(time.DateOnly) }
+	d.do(0, "PATCH", d.path, fmt.Sprintf(`{"days":{"child":[%q,%q,%q]}}`, date(0), date(1), date(2)), ops,
+		header("If-Match", event.header.Get("ETag"))).want(t, 200, "")
+	d.do(0, "POST", d.path+"/guests?type=child", `{"guests":[{"name":"Ada","tickets":2}]}`, ops).want(t, 201, "")
+	tickets := d.firstGuest().Waiting
+	backdate := func(interval string) {
+		before := d.do(0, "GET", d.path, "").string("starts_at")
+		d.backdate(interval)
+		d.until("the event has moved", func() bool { return d.do(0, "GET", d.path, "").string("starts_at") != before })
+	}
+	want := func(arrived int32, waiting ...string) {
+		t.Helper()
+		if g := d.firstGuest(); g.Arrived != arrived || !slices.Equal(g.Waiting, waiting) {
+			t.Errorf("%d arrived and %q wait, want %d and %q", g.Arrived, g.Waiting, arrived, waiting)
+		}
+	}
+	backdate("48 hours")
+	firstDay := start.Add(-48 * time.Hour)
+	d.upload(phone, 0, doorScan{uuid.NewString(), tickets[0], "in", firstDay},
+		doorScan{uuid.NewString(), tickets[1], "in", firstDay})
+	want(0, tickets...)
+	d.wantText(d.do(0, "POST", d.path+"/door/scans", fmt.Sprintf(`{"id":%q,"gate":"guest-list","ticket":%q}`, uuid.New(),
+		tickets[0]), ops), `"result":"ok"`)
+	want(1, tickets[1])
+	backdate("48 hours") // after the event, an entry on any day counts
+	want(2)
 }
 
 func (d *doorTest) rehearsal() {

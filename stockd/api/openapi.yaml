@@ -2517,6 +2517,30 @@ paths:
         '200': {description: The image., content: {image/svg+xml: {schema: {type: string}}}}
         default: {$ref: '#/components/responses/Refused'}
 
+  /v1/door/:
+    get:
+      operationId: scannerPage
+      tags: [gates]
+      summary: Get the scanner page, which a door link opens.
+      security: []
+      parameters: [{$ref: '#/components/parameters/IfNoneMatch'}]
+      responses:
+        '200': {description: 'The page, with its script, styles and translations.', content: {text/html: {schema: {type: string}}}}
+        '304': {$ref: '#/components/responses/NotModified'}
+        default: {$ref: '#/components/responses/Refused'}
+
+  /v1/door/worker.js:
+    get:
+      operationId: getScannerWorker
+      tags: [gates]
+      summary: Get the service worker that loads the scanner page without a network.
+      security: []
+      parameters: [{$ref: '#/components/parameters/IfNoneMatch'}]
+      responses:
+        '200': {description: 'The script.', content: {text/javascript: {schema: {type: string}}}}
+        '304': {$ref: '#/components/responses/NotModified'}
+        default: {$ref: '#/components/responses/Refused'}
+
   /v1/door/session:
     post:
       operationId: openDoorSession
@@ -3724,7 +3748,7 @@ components:
               tickets: {type: integer}
               type: {type: string}
               places: {type: array, items: {type: string}, description: 'Of a dry run: named seats, else sections.'}
-              arrived: {type: integer, description: How many of the tickets were checked in.}
+              arrived: {type: integer, description: 'How many of the tickets were checked in. During one of the days of their type, only that day counts.'}
               waiting: {type: array, items: {type: string}, description: The ids of the other tickets. Send one as a scan to check a guest in by name.}
               order: {type: string, description: Missing in a dry run.}
               link: {type: string, description: Opens the order and its tickets. Send it to the guest.}
@@ -4915,12 +4939,13 @@ components:
         rules:
           type: object
           additionalProperties: false
-          required: [event, keys, withdrawn_keys, names, types]
+          required: [event, keys, withdrawn_keys, names, period, types]
           properties:
             event: {type: string, format: uuid}
             keys: {type: array, description: 'Ed25519, base64.', items: {type: string}}
             withdrawn_keys: {type: array, description: A code signed by one of these is valid only if its hash is listed., items: {type: string}}
             names: {type: string, enum: [none, optional, required]}
+            period: {type: array, description: 'From when and until when the event admits tickets, in Unix milliseconds.', items: {type: integer}}
             types:
               type: array
               description: 'By type number. windows are pairs of Unix milliseconds. If days is true, each window starts as outside.'

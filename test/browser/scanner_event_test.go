@@ -115,6 +115,8 @@ type venueNetwork struct {
 	// stallNextScan forwards the next scan but withholds its response, and then takes the network down.
 	stallNextScan atomic.Bool
 	rejected      sync.Map // maps a path to the status with which its requests fail
+	// failNextScan is a status with which to replace the response to the next scan, which is still forwarded.
+	failNextScan atomic.Int32
 }
 
 func startVenueNetwork(t testing.TB, demo demoInfo) *venueNetwork {
@@ -134,6 +136,9 @@ func startVenueNetwork(t testing.TB, demo demoInfo) *venueNetwork {
 			n.down.Store(true)
 			proxy.ServeHTTP(httptest.NewRecorder(), r)
 			<-r.Context().Done()
+		case r.URL.Path == "/v1/door/scans" && n.failNextScan.Load() != 0:
+			proxy.ServeHTTP(httptest.NewRecorder(), r)
+			w.WriteHeader(int(n.failNextScan.Swap(0)))
 		default:
 			proxy.ServeHTTP(w, r)
 		}

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/chromedp/chromedp"
+	"github.com/google/uuid"
 
 	"ticketrush/client/shop"
 	"ticketrush/stockd/locale"
@@ -29,7 +30,7 @@ func TestScanner(t *testing.T) {
 	}{
 		{"frames", testScanningOnServer}, {"offline", testScanningOffline}, {"rules", testOfflineRules},
 		{"names", testOfflineNames}, {"three", testThreeScanners}, {"help", testScannerHelp},
-		{"tab", testDoorTab}, {"busy", testScanningOnBusyServer},
+		{"tab", testDoorTab}, {"busy", testScanningOnBusyServer}, {"guests", testGuestListCheckIn},
 	} {
 		t.Run(c.name, func(t *testing.T) { c.run(t, demo, chromium) })
 	}
@@ -119,7 +120,7 @@ func testScanningOnServer(t *testing.T, demo demoInfo, chromium context.Context)
 	p.closeDialog()
 
 	// A scan whose response was lost does not conflict with its repetition.
-	_, late := event.invite("Grace Hopper", "adult", 1)
+	grace, late := event.invite("Grace Hopper", "adult", 1)
 	network.stallNextScan.Store(true)
 	p.typeCode(late[0], "Not checked")
 	p.expectText("#connection", "Scanning needs a connection")
@@ -127,7 +128,21 @@ func testScanningOnServer(t *testing.T, demo demoInfo, chromium context.Context)
 	network.down.Store(false)
 	p.typeCode(late[0], "Let in")
 	event.awaitStatus(2, 0)
-	p.checkLanguages(late[0])
+	p.checkOutVoidTicket(event, grace)
+	p.typeAll(codes[0])
+	p.checkLanguages(codes[0])
+}
+
+// checkOutVoidTicket cancels the order of a guest who is inside, and checks the guest out through the search.
+func (p doorPhone) checkOutVoidTicket(event doorEvent, order string) {
+	event.call("POST", "/v1/orders/"+order+"/cancel", nil, nil)
+	p.search(order[len(order)-12:], "Tickets: 1")
+	p.expectText("#lookup-results", "Void")
+	p.expectText("#lookup-results", "Check out")
+	p.checkWithAxe("void and inside")
+	p.clearVerdict()
+	p.do("check out", click("#lookup-results button"))
+	p.expectVerdict("Checked out")
 }
 
 // checkLanguages shows an amber verdict in every language on a small phone, and then signs out.
@@ -219,14 +234,13 @@ func (p doorPhone) openLink(link string) {
 
 // testOfflineRules gives the same codes to an offline phone and then to the server.
 func testOfflineRules(t *testing.T, demo demoInfo, chromium context.Context) {
-	start := time.Now().UTC().Add(time.Hour)
-	event := newDoorEvent(t, demo, "rules", map[string]any{"ends_at": start.AddDate(0, 0, 4).Format(time.RFC3339),
-		"days": map[string]any{"sunday": []string{start.AddDate(0, 0, 2).Format(time.DateOnly)}}})
-	future := newDoorEvent(t, demo, "future", map[string]any{"starts_at": start.AddDate(0, 1, 0).Format(time.RFC3339)})
+	event := newDoorEvent(t, demo, "rules", withSunday(time.Now().Add(time.Hour)))
+	future := newDoorEvent(t, demo, "future", withSunday(time.Now().AddDate(0, 1, 0)))
 	_, valid := event.invite("Ada", "adult", 2)
 	_, sunday := event.invite("Ben", "sunday", 1)
 	cancelled, void := event.invite("Cleo", "adult", 1)
 	_, early := future.invite("Dora", "adult", 1)
+	_, earlySunday := future.invite("Dan", "sunday", 1)
 	event.call("POST", "/v1/orders/"+cancelled+"/cancel", nil, nil)
 
 	network := startVenueNetwork(t, demo)
@@ -255,6 +269,7 @@ func testOfflineRules(t *testing.T, demo demoInfo, chromium context.Context) {
 		p := openOfflineScanner(newPhoneFan(t, chromium, "Early"), network.url+future.createLink("A", rehearsal).Path)
 		network.down.Store(true)
 		p.typeCode(early[0], headline)
+		p.typeCode(earlySunday[0], headline)
 		if eval[bool](p.fan, `document.querySelector('#rehearsal').hidden`) == rehearsal {
 			t.Errorf("rehearsal is %v, but the banner disagrees", rehearsal)
 		}
@@ -321,18 +336,83 @@ func testThreeScanners(t *testing.T, demo demoInfo, chromium context.Context) {
 	offline.typeCode(codes[0], "Already inside")
 }
 
-// testScanningOnBusyServer checks that the server still decides scans while it rejects the phone's other requests.
+// testScanningOnBusyServer checks that the server decides scans unless it keeps rejecting them.
 func testScanningOnBusyServer(t *testing.T, demo demoInfo, chromium context.Context) {
 	event, network := newDoorEvent(t, demo, "busy", nil), startVenueNetwork(t, demo)
-	_, codes := event.invite("Ada", "adult", 1)
+	_, codes := event.invite("Ada", "adult", 6)
+	enterElsewhere := func(code string) {
+		event.call("POST", "door/scans", map[string]any{"id": uuid.New(), "gate": "North", "code": code}, nil)
+	}
 	network.rejected.Store("/v1/door/status", http.StatusServiceUnavailable)
 	p := openOfflineScanner(newPhoneFan(t, chromium, "Busy"), network.url+event.createLink("South", false).Path)
-	network.rejected.Store("/v1/door/tickets", http.StatusTooManyRequests)
-	p.until("be rate limited twice", `dispatchEvent(new Event('online')) &&
-		performance.getEntriesByType('resource').filter((r) => r.responseStatus === 429).length > 1`)
-	event.call("POST", "door/scans", map[string]any{"id": "0198f7f5-7f3c-4c52-9c1d-1b6d5f0c2a12", "gate": "North",
-		"code": codes[0]}, nil)
-	p.typeCode(codes[0], "Already inside")
+	for i, status := range []int{http.StatusTooManyRequests, http.StatusServiceUnavailable} {
+		network.rejected.Store("/v1/door/tickets", status)
+		p.until("have two polls rejected", fmt.Sprintf(`dispatchEvent(new Event('online')) &&
+			performance.getEntriesByType('resource').filter((r) => r.name.includes('/tickets') && r.responseStatus === %d)
+				.length > 1`, status))
+		enterElsewhere(codes[i])
+		p.typeCode(codes[i], "Already inside")
+		enterElsewhere(codes[2+i])
+		network.failNextScan.Store(int32(status))
+		p.typeCode(codes[2+i], "Already inside")
+	}
+	// The server records this scan, so a retry with another ID would be amber.
+	network.failNextScan.Store(http.StatusBadGateway)
+	p.typeCode(codes[4], "Let in")
+	if eval[bool](p.fan, `document.querySelector('#verdict').innerText.includes('offline')`) {
+		t.Error("the server's verdict is marked as offline")
+	}
+
+	enterElsewhere(codes[5])
+	network.rejected.Store("/v1/door/scans", http.StatusServiceUnavailable)
+	p.typeCode(codes[5], "Let in")
+	p.expectText("#verdict-offline", "Checked offline")
+	p.expectText("#connection", "Waiting to sync: 1")
+	p.auditScreens("offline verdict")
+	p.do("see recent scans", click("#recent-open"))
+	p.expectText("#recent-scans li", "Checked offline")
+	p.closeDialog()
+	network.rejected.Clear()
+	p.expectText("#conflicts-open", "entries: 1")
+	event.awaitStatus(6, 1)
+
+	// The other gate undoes its entry.
+	var status struct {
+		Conflicts []struct{ Previous struct{ ID string } }
+	}
+	event.call("GET", "door/status", nil, &status)
+	event.call("POST", "door/scans/"+status.Conflicts[0].Previous.ID+"/undo", nil, nil)
+	p.until("drop the resolved double entry", `document.querySelector('#conflicts-open').hidden`)
+}
+
+func testGuestListCheckIn(t *testing.T, demo demoInfo, chromium context.Context) {
+	event := newDoorEvent(t, demo, "guests", withSunday(time.Now().Add(time.Hour)))
+	event.invite("Ben", "sunday", 1)
+	_, codes := event.invite("Ada", "adult", 1)
+	f := newFan(t, chromium, "Guest list", 0)
+	f.do("have a clock that is an hour ahead", injectScript(`Date = class extends Date {
+		constructor(...at) { super(...at.length ? at : [Date.now() + 3600_000]); } }`))
+	s := signIn(f, demo, demo.Admin+"/events?event=guests&tab=guests", demo.APIKey)
+	s.press("Check in Ada")
+	s.expectText("#guests", "1 arrived")
+	var verdict struct{ Previous struct{ At time.Time } }
+	event.call("POST", "door/scans", map[string]any{"id": uuid.New(), "gate": "North", "code": codes[0]}, &verdict)
+	if at := verdict.Previous.At; at.IsZero() || at.After(time.Now()) {
+		t.Errorf("the check-in is dated %v", at)
+	}
+	s.press("Undo a check-in of Ada")
+	s.expectText("#guests", "0 arrived")
+	s.press("Check in Ben")
+	s.expectText("#note", "Ben is not checked in. Wrong day: the ticket is valid from ")
+	event.awaitStatus(0, 0)
+	s.checkWithAxe("wrong day")
+}
+
+// withSunday returns the fields of a four-day event whose type sunday is valid only on the third day.
+func withSunday(start time.Time) map[string]any {
+	start = start.UTC()
+	return map[string]any{"starts_at": start.Format(time.RFC3339), "ends_at": start.AddDate(0, 0, 4).Format(time.RFC3339),
+		"days": map[string]any{"sunday": []string{start.AddDate(0, 0, 2).Format(time.DateOnly)}}}
 }
 
 func testScannerHelp(t *testing.T, demo demoInfo, chromium context.Context) {

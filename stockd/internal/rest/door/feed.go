@@ -34,6 +34,7 @@ type rulesDoc struct {
 	Keys      []ed25519.PublicKey `json:"keys"`
 	Withdrawn []ed25519.PublicKey `json:"withdrawn_keys"`
 	Names     string              `json:"names"`
+	Period    [2]int64            `json:"period"`
 	Types     []typeDoc           `json:"types"`
 }
 
@@ -65,7 +66,7 @@ func (s *Server) ListTickets(w http.ResponseWriter, r *http.Request) error {
 	doc := feedDoc{Reset: page.Reset, More: page.More, Next: page.Next.String(), Now: rest.FormatTime(s.Now()),
 		Rehearsal: by.scope.Rehearsal, Tickets: make([][]any, len(page.Tickets)), Seats: make([][]any, len(page.Seats)),
 		Rules: rulesDoc{Event: by.event.ID, Keys: keys.Good, Withdrawn: append([]ed25519.PublicKey{}, keys.Withdrawn...),
-			Names: rules.Names, Types: describeTypes(by.event)}}
+			Names: rules.Names, Period: periodOf(by.event.Validity()), Types: describeTypes(by.event)}}
 	for i := range page.Tickets {
 		doc.Tickets[i] = ticketRow(by.event, &page.Tickets[i])
 	}
@@ -79,6 +80,10 @@ func (s *Server) ListTickets(w http.ResponseWriter, r *http.Request) error {
 	return rest.WriteJSON(w, http.StatusOK, doc)
 }
 
+func periodOf(v admission.Validity) [2]int64 {
+	return [2]int64{v.From.UnixMilli(), v.Until.UnixMilli()}
+}
+
 func describeTypes(ev *rest.Event) []typeDoc {
 	v, types := ev.Validity(), make([]typeDoc, len(ev.Types))
 	for i, name := range ev.Types {
@@ -87,7 +92,7 @@ func describeTypes(ev *rest.Event) []typeDoc {
 			windows = append(windows, [2]int64{day.From.UnixMilli(), day.Until.UnixMilli()})
 		}
 		if types[i] = (typeDoc{name, windows != nil, windows}); windows == nil {
-			types[i].Windows = [][2]int64{{v.From.UnixMilli(), v.Until.UnixMilli()}}
+			types[i].Windows = [][2]int64{periodOf(v)}
 		}
 	}
 	return types

@@ -134,7 +134,10 @@ func (s *Server) describeFound(ctx context.Context, by *scanner, rows []db.DoorT
 		h := histories[t.Seat]
 		docs[i] = foundDoc{Ticket: rest.PrefixTicket + t.ID.String(), Name: t.Holder, Void: t.VoidReason,
 			ticketDoc: describeTicket(by.event, t.OrderID, t.Seat, t.Type), Transferred: t.Transferred,
-			Inside: h.Inside(by.scope.Validity, t.Type, s.Now()) != nil, Last: describeScan(h.Last())}
+			Last: describeScan(h.Last())}
+		if entry := h.Inside(by.scope.Validity, t.Type, s.Now()); entry != nil {
+			docs[i].Inside = t.VoidReason == "" || entry.Ticket == t.ID // the seat may have been sold again
+		}
 		if entry := h.LastEntry(); entry != nil {
 			docs[i].Entry = &entry.ID
 		}

@@ -5,10 +5,15 @@ import {load, save} from './saved.js';
 
 const maxRecent = 30;
 const maxConflicts = 200;
-/** The server caches its count for up to five seconds. */
+/** The server's status lists the conflicts of at most this many entries, the newest first. */
+const maxStatusEntries = 100;
+/** The server caches its status for up to five seconds. */
 const statusAgeMs = 5500;
 /** How long a busy gate relies on its own count. */
 const maxOwnCountMs = 10_000;
+
+/** @param {Conflict} conflict */
+const keyOf = ({kind, scan}) => kind + scan.id;
 
 export class Activity {
   /** @type {Scan[]} newest first */
@@ -19,6 +24,7 @@ export class Activity {
   inside = null;
   #adjustedAt = -Infinity;
   #countedAt = -Infinity;
+  #uploadConflictAt = -Infinity;
   #scope;
 
   /** @param {string} scope */
@@ -44,9 +50,29 @@ export class Activity {
   /** @param {Conflict[]} conflicts */
   addConflicts(conflicts) {
     const undone = new Set(this.recent.filter((scan) => scan.undone).map((scan) => scan.id));
-    const unique = new Map([...this.conflicts, ...conflicts].map((c) => [c.kind + c.scan.id, c]));
+    const unique = new Map([...this.conflicts, ...conflicts].map((c) => [keyOf(c), c]));
     this.conflicts = [...unique.values()].filter((c) => !undone.has(c.scan.id))
       .sort((a, b) => Date.parse(b.scan.at) - Date.parse(a.scan.at)).slice(0, maxConflicts);
+    this.#save();
+  }
+
+  /** @param {Conflict[]} conflicts the response to an upload, which the server's status may still lack */
+  addUploadConflicts(conflicts) {
+    if (conflicts.length) this.#uploadConflictAt = performance.now();
+    this.addConflicts(conflicts);
+  }
+
+  /**
+   * Removes the conflicts that an undo or a late exit has resolved. It keeps those that a status cannot contain:
+   * unknown tickets, whose scans are not recorded, and entries before the oldest of a full list.
+   * @param {Conflict[]} current the conflicts of all gates in the server's status
+   */
+  removeResolved(current) {
+    if (performance.now() - this.#uploadConflictAt < statusAgeMs) return;
+    const listed = new Set(current.map(keyOf));
+    const oldest = current.length < maxStatusEntries ? -Infinity : Date.parse(current[current.length - 1].scan.at);
+    this.conflicts = this.conflicts
+      .filter((c) => listed.has(keyOf(c)) || c.kind === 'unlisted' || Date.parse(c.scan.at) <= oldest);
     this.#save();
   }
 

@@ -1,7 +1,7 @@
 // Requests to /v1/door/, and the server's clock.
 import {load, save} from './saved.js';
 
-/** A failed request. Its status is 0 if no complete response arrived. */
+/** A failed request. Its status is 0 if no usable response arrived. */
 export class RequestError extends Error {
   /**
    * @param {number} status
@@ -22,6 +22,11 @@ export class RequestError extends Error {
   /** Whether the server is reachable, but the phones that share the link have sent too many requests. */
   get rateLimited() {
     return this.status === 429;
+  }
+
+  /** Whether the server or its edge has responded, and the same request may succeed in a moment. */
+  get transient() {
+    return this.rateLimited || this.status >= 500;
   }
 }
 
@@ -73,8 +78,8 @@ export async function request(method, path, {body, timeoutMs = 8000, downloadMs}
       clearTimeout(timer);
       timer = setTimeout(() => abort.abort(), downloadMs);
     }
+    if (!response.ok) throw new RequestError(response.status, await response.json().catch(() => ({})));
     const result = response.status === 204 ? {} : await response.json();
-    if (!response.ok) throw new RequestError(response.status, result);
     if (result.now) adjustClock(result.now, sentAt, receivedAt);
     return result;
   } catch (error) {

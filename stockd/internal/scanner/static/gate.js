@@ -11,6 +11,9 @@ import {TicketList, scopeOf} from './tickets.js';
 
 /** How long a scan waits for the server if the phone could decide itself. */
 const fallbackMs = 1500;
+/** How long a scan is retried while the server rejects it with 429 or 5xx, and the mean pause between the attempts. */
+const retryMs = 3000;
+const retryPauseMs = 500;
 const maxCodeLength = 1000;
 
 /** @type {SeatState} */
@@ -19,6 +22,8 @@ const neverScanned = {inside: false, at: 0, gate: ''};
 /** A Gate dispatches "change" when its state changes, and "end" when its link stops working. */
 export class Gate extends EventTarget {
   online = true;
+  /** Whether scans skip the server until a request succeeds. A poll that the server rejects does not cause that. */
+  #decidesLocally = false;
   /** @type {RequestError | null} the error that ended the session */
   ended = null;
   /** @type {Promise<unknown>} */
@@ -51,6 +56,7 @@ export class Gate extends EventTarget {
    */
   report(error) {
     this.online = !error;
+    if (!error?.transient) this.#decidesLocally = Boolean(error);
     if (error?.endsSession) this.end(error);
     this.dispatchEvent(new Event('change'));
   }
@@ -153,8 +159,9 @@ export class Gate extends EventTarget {
     const local = context && await judge(input, direction, context);
     const before = local?.seat === undefined ? undefined : context?.seatState(local.seat);
     const serverIsBehind = this.journal.unsynced.some((change) => change.seat === local?.seat);
-    const remote = (!local || (this.online && !serverIsBehind)) && await this.#askServer(id, input, direction, local);
-    const verdict = remote || (!this.ended && local) || {result: 'offline'};
+    const skipServer = local && (this.#decidesLocally || serverIsBehind);
+    const remote = !skipServer && await this.#askServer(id, input, direction, local);
+    const verdict = remote || (!this.ended && local && {...local, offline: true}) || {result: 'offline'};
     const scan = {...verdict, id, direction, before, at: Math.max(now(), (before?.at ?? 0) + 1)};
     if (!isRecorded(scan) || !this.list) return scan;
     const state = {inside: direction === 'in', at: scan.at, gate: this.session.gate};
@@ -163,7 +170,7 @@ export class Gate extends EventTarget {
   }
 
   /**
-   * Returns the server's verdict, or null if the request fails.
+   * Returns the server's verdict, or null if the request fails. Retries keep the scan's ID, so it is recorded once.
    * @param {string} id
    * @param {Input} input
    * @param {Direction} direction
@@ -171,14 +178,21 @@ export class Gate extends EventTarget {
    * @returns {Promise<Verdict | null>}
    */
   async #askServer(id, input, direction, fallback) {
-    try {
-      const verdict = await request('POST', 'scans',
-        {body: {id, direction, ...input, ...this.guard}, timeoutMs: fallback ? fallbackMs : undefined});
-      this.report(null);
-      return verdict;
-    } catch (error) {
-      this.report(asRequestError(error));
-      return null;
+    for (const deadline = performance.now() + retryMs; ;) {
+      try {
+        const verdict = await request('POST', 'scans',
+          {body: {id, direction, ...input, ...this.guard}, timeoutMs: fallback ? fallbackMs : undefined});
+        this.report(null);
+        return verdict;
+      } catch (caught) {
+        const error = asRequestError(caught);
+        if (!error.transient || performance.now() >= deadline) {
+          this.#decidesLocally = true;
+          this.report(error);
+          return null;
+        }
+      }
+      await new Promise((resolve) => { setTimeout(resolve, retryPauseMs * (0.5 + Math.random())); });
     }
   }
 }

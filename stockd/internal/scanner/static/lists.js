@@ -18,7 +18,8 @@ export function showRecent(gate, undo) {
     button.setAttribute('aria-label', [t('undo'), scan.label, formatTime(scan.at)].filter(Boolean).join(', '));
     const row = element('li', {}, icon(symbol),
       element('div', {}, element('b', {}, title), element('span', {}, joinFacts(scan.label)),
-        element('small', {}, joinFacts(formatTime(scan.at), typeName(scan.type), scan.holder))),
+        element('small', {},
+          joinFacts(formatTime(scan.at), typeName(scan.type), scan.holder, scan.offline && t('checkedOffline')))),
       gate.canUndo(scan) && button);
     row.dataset.colour = colour;
     return row;

@@ -71,6 +71,6 @@ export class Lookup {
       element('div', {}, element('b', {}, joinFacts(name || short)), element('span', {}, joinFacts(label)),
         element('small', {}, joinFacts(typeName(type), name && short, inside && t('result.again'))),
         transferred && element('small', {}, t('lookup.transferred'))),
-      voidReason ? element('b', {}, t('result.revoked')) : button);
+      voidReason && element('b', {}, t('result.revoked')), (!voidReason || inside) && button);
   }
 }

@@ -46,16 +46,15 @@ async function identify(text, {rules, tickets}) {
 }
 
 /**
- * Returns the verdict for an entry outside the type's validity windows, or null inside one.
+ * Returns the verdict for an entry outside the event's period or the type's days, or else null.
  * @param {TicketType} type
- * @param {number} now
+ * @param {Context} context
  * @returns {Verdict | null}
  */
-function checkTime({days, windows}, now) {
-  const next = windows.find(([, until]) => now < until);
-  if (!windows.length || (next && now >= next[0])) return null;
-  const [from, until] = next ?? windows[windows.length - 1];
-  return {result: days ? 'wrong-day' : next ? 'early' : 'late', valid_from: from, valid_until: until};
+function checkTime({days, windows}, {now, rules: {period: [opens, closes]}}) {
+  const [from, until] = windows.find(([, end]) => now < end) ?? windows[windows.length - 1];
+  const result = now < opens ? 'early' : now > closes ? 'late' : days && (now < from || now >= until) && 'wrong-day';
+  return result ? {result, valid_from: from, valid_until: until} : null;
 }
 
 /**
@@ -84,7 +83,7 @@ function decide(ticket, direction, context) {
   if (direction === 'out') return {result: 'not-inside'};
   const type = context.rules.types[ticket.type];
   if (!type) return {result: 'unlisted'};
-  const untimely = !context.rehearsal && checkTime(type, context.now);
+  const untimely = !context.rehearsal && checkTime(type, context);
   if (untimely) return untimely;
   if (context.rules.names === 'required' && !ticket.named) return {result: 'no-name'};
   return state.inside ? {result: 'again', previous: state} : {result: 'ok', reentry: state.at > 0};

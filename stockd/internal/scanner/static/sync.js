@@ -51,7 +51,7 @@ export class Sync {
   async #syncOnce() {
     const gate = this.#gate;
     await this.#uploadAll();
-    // A phone that counts as offline decides scans itself, so a failure of the count alone must not make it so.
+    // A failure of the count alone does not stop the download of the list.
     const failure = await this.#pullStatus().then(() => null, asRequestError);
     if (!failure) gate.report(null);
     else if (!gate.list || !failure.status || failure.endsSession) throw failure;
@@ -72,6 +72,7 @@ export class Sync {
     /** @type {{inside: number, conflicts: Conflict[]}} */
     const status = await request('GET', 'status');
     if (!journal.unsynced.length) activity.setCount(status.inside);
+    activity.removeResolved(status.conflicts);
     activity.addConflicts(status.conflicts.filter((c) => [c.scan.gate, c.previous?.gate].includes(session.gate)));
   }
 
@@ -96,7 +97,7 @@ export class Sync {
     const scans = batch.map(({id, ticket, action, at}) => ({id, ticket, direction: action, at: iso(at)}));
     const {conflicts} = await request('POST', 'scans',
       {body: {...this.#gate.guard, sent_at: iso(now()), scans}, timeoutMs: 20_000});
-    this.#gate.activity.addConflicts(conflicts);
+    this.#gate.activity.addUploadConflicts(conflicts);
   }
 
   /** @param {Change} change */

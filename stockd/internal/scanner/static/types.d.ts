@@ -12,7 +12,14 @@ export interface Session {
 }
 
 export interface TicketType { name: string; days: boolean; windows: [from: number, until: number][] }
-export interface Rules { event: string; keys: string[]; withdrawn_keys?: string[]; names: string; types: TicketType[] }
+export interface Rules {
+  event: string;
+  keys: string[];
+  withdrawn_keys?: string[];
+  names: string;
+  period: [from: number, until: number];
+  types: TicketType[];
+}
 
 export type TicketRow = [
   id: string, short: string, seat: number, label: string, type: number, voidReason: string, hash: string, holder: string,
@@ -45,6 +52,8 @@ export interface Verdict {
   type?: string;
   holder?: string;
   reentry?: boolean;
+  /** Whether the phone decided without the server. */
+  offline?: boolean;
   reason?: string;
   previous?: {gate: string, at: string | number};
   valid_from?: string | number;

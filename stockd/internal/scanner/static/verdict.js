@@ -48,6 +48,7 @@ export function showVerdict(verdict) {
   $('verdict-seat').textContent = verdict.label ?? '';
   $('verdict-ticket').textContent = joinFacts(typeName(verdict.type), verdict.holder);
   $('verdict-text').textContent = explain(verdict);
+  $('verdict-offline').hidden = !verdict.offline;
 }
 
 /**
