@@ -349,11 +349,13 @@ func (d *doorTest) feed() {
 	d.refund(bob)
 	id := d.scan(phone, ada.code, "in", "ok").string("id")
 	page = d.poll(phone, page.Next)
-	if page.Reset || len(page.Tickets) != 1 || page.Tickets[0][5] != "refunded" || page.Seats[0][1] != 1.0 {
+	if page.Reset || len(page.Tickets) != 1 || page.Tickets[0][5] != "refunded" || len(page.Seats) != 1 ||
+		page.Seats[0][1] != 1.0 {
 		t.Errorf("after a refund and an entry: %+v", page)
 	}
 	d.do(0, "POST", "/v1/door/scans/"+id+"/undo", "", phone).want(t, 200, "")
-	if page = d.poll(phone, page.Next); len(page.Tickets) != 0 || fmt.Sprint(page.Seats[0][1:]) != "[0 0 ]" {
+	if page = d.poll(phone, page.Next); len(page.Tickets) != 0 || len(page.Seats) != 1 ||
+		fmt.Sprint(page.Seats[0][1:]) != "[0 0 ]" {
 		t.Errorf("after an undo: %+v", page)
 	}
 }
