@@ -399,7 +399,7 @@ func (d *doorTest) lookups() {
 	}
 }
 
-// resale checks that a void ticket is inside only through its own entry, and not through that of the seat's next holder.
+// resale checks that a void ticket is inside only through its own entry, not that of the seat's next holder.
 func (d *doorTest) resale() {
 	phone, ada := d.phone("North", false), d.buy("adult", "Ada")
 	wantAda := func(inside string) {
