@@ -358,7 +358,7 @@ func (s *staff) cancelEvent() {
 	s.fill("Reason", "A storm")
 	s.expectText("#confirm", "This refunds ")
 	s.auditScreens("cancel")
-	summary := strings.TrimSuffix(strings.TrimPrefix(texts(s.fan, "#confirm b")[0], "This refunds "), ". ")
+	summary := strings.TrimSuffix(strings.TrimPrefix(texts(s.fan, "#confirm b")[0], "This refunds "), ".")
 	s.press("Cancel and refund")
 	s.expectText("#refunding", summary)
 	s.auditScreens("cancelled")
