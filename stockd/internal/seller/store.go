@@ -22,6 +22,8 @@ const (
 	cachedOrganisers = 512
 	cachedVersions   = 64 // earlier versions, which few visitors read
 	queryTimeout     = 2 * time.Second
+	// bypassesPerSecond limits the queries for versions that are newer than the cache, which any visitor can request.
+	bypassesPerSecond = 10
 )
 
 // Errors of a Store.
@@ -43,9 +45,15 @@ type Store struct {
 	now    func() time.Time
 
 	refreshes singleflight.Group
-	mu        sync.Mutex // makes remember atomic
+	bypasses  singleflight.Group
 	current   *lru.Cache[string, cacheEntry]
-	earlier   *lru.Cache[versionKey, Profile]
+
+	readingEarlier sync.Mutex // allows one query for an earlier version at a time
+	earlier        *lru.Cache[versionKey, Profile]
+
+	mu           sync.Mutex // makes remember atomic, and guards the fields below
+	secondStart  time.Time
+	bypassesUsed int // since secondStart
 }
 
 type cacheEntry struct {
@@ -104,16 +112,39 @@ func (s *Store) Latest(ctx context.Context, organiser string) (Profile, error) {
 }
 
 // LookupAtLeast is like Lookup, but bypasses the cache if it is older than version, which another node may have served.
-// It returns ErrNoVersion if that version does not exist.
+// It returns ErrNoVersion if that version does not exist, and above bypassesPerSecond if the cache lacks it.
 func (s *Store) LookupAtLeast(ctx context.Context, organiser string, version int32) (Profile, error) {
 	p, err := s.Lookup(ctx, organiser)
-	if err == nil && p.Version < version {
-		p, err = s.Latest(ctx, organiser)
+	if err == nil && p.Version < version && s != nil {
+		p, err = s.bypassCache(ctx, organiser)
 	}
 	if err == nil && (version < 1 || p.Version < version) {
 		return Profile{}, ErrNoVersion
 	}
 	return p, err
+}
+
+// bypassCache is like Latest, but concurrent calls share a query, and calls above the rate limit use the cache.
+func (s *Store) bypassCache(ctx context.Context, organiser string) (Profile, error) {
+	p, err, _ := s.bypasses.Do(organiser, func() (any, error) {
+		if !s.allowBypass() {
+			return s.Lookup(ctx, organiser)
+		}
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), queryTimeout) // other callers share the result
+		defer cancel()
+		return s.Latest(ctx, organiser)
+	})
+	return p.(Profile), err
+}
+
+func (s *Store) allowBypass() bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if now := s.now(); now.Sub(s.secondStart).Abs() >= time.Second {
+		s.secondStart, s.bypassesUsed = now, 0
+	}
+	s.bypassesUsed++
+	return s.bypassesUsed <= bypassesPerSecond
 }
 
 // Version returns one version of an organiser's profile, or ErrNoVersion.
@@ -123,6 +154,13 @@ func (s *Store) Version(ctx context.Context, organiser string, version int32) (P
 		return p, err
 	}
 	key := versionKey{organiser, version}
+	if p, ok := s.earlier.Get(key); ok {
+		return p, nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, queryTimeout)
+	defer cancel()
+	s.readingEarlier.Lock()
+	defer s.readingEarlier.Unlock()
 	if p, ok := s.earlier.Get(key); ok {
 		return p, nil
 	}

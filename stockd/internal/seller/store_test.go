@@ -2,6 +2,7 @@ package seller
 
 import (
 	"context"
+	"database/sql"
 	"errors"
 	"testing"
 	"time"
@@ -70,5 +71,37 @@ func TestStoreOnTwoNodes(t *testing.T) {
 	}
 	if _, err := l.SQL().ExecContext(ctx, "UPDATE ledger.sellers SET name = 'Changed'"); err == nil {
 		t.Error("a stored version was changed")
+	}
+}
+
+// fixedLedger has the versions from 1 to latest of every organiser.
+type fixedLedger struct {
+	Ledger
+	latest int32
+}
+
+func (l *fixedLedger) SellerGet(_ context.Context, _ string, after, upTo int32) (db.SellerGetRow, error) {
+	if l.latest <= after {
+		return db.SellerGetRow{}, sql.ErrNoRows
+	}
+	return db.SellerGetRow{Version: min(l.latest, upTo), Pages: []byte("{}")}, nil
+}
+
+func TestUnknownVersionsAreRateLimited(t *testing.T) {
+	t.Parallel()
+	now, stored := time.Now(), &fixedLedger{latest: 1}
+	counted := &countingLedger{Ledger: stored}
+	s := NewStore(counted, func() time.Time { return now })
+	for version := range int32(1000) {
+		if _, err := s.Version(t.Context(), "arts", 2+version); !errors.Is(err, ErrNoVersion) {
+			t.Fatalf("version %d: %v", 2+version, err)
+		}
+	}
+	if counted.reads > 1+bypassesPerSecond {
+		t.Errorf("the ledger received %d queries", counted.reads)
+	}
+	now, stored.latest = now.Add(time.Second), 2
+	if p, err := s.Version(t.Context(), "arts", 2); err != nil || p.Version != 2 {
+		t.Errorf("a new version, before the cache has expired: %+v, %v", p, err)
 	}
 }
