@@ -31,7 +31,7 @@ type plainPage struct {
 	Order         string // order ID for the ticket links
 	Unpaid        *orderDoc
 	Status        int        // of an error page; 0 means 200
-	seller        *sellerDoc // replaces the cached seller, if its terms have changed
+	seller        *sellerDoc // if set, it replaces the cached seller
 	orderEvent    string     // ID of the event of the order that the page shows
 }
 
@@ -61,7 +61,9 @@ func (s *shop) createHold(w http.ResponseWriter, r *http.Request, v view) plainP
 		if problem.Position > 0 {
 			page.Heading, page.Lead = "plain.all_held", "plain.keep_trying"
 		}
+		return page
 	}
+	page.seller = new(s.checkoutSeller(r, v))
 	return page
 }
 
@@ -79,13 +81,15 @@ func (s *shop) createOrder(w http.ResponseWriter, r *http.Request, v view) plain
 		buyer["billing"] = billing.orNamed(name)
 	}
 	body := map[string]any{"buyer": buyer}
-	problem := addConsent(r, v.About.Seller, body)
-	if problem == nil {
+	seller := s.checkoutSeller(r, v)
+	problem := addConsent(r, seller, body)
+	sent := problem == nil
+	if sent {
 		problem = s.callAPI(w, r, "/v1/holds/"+hold.ID+"/order", r.PostFormValue("key"), hold.Token, body, &order)
 	}
-	if problem != nil && (len(problem.Errors) > 0 || problem.Type == consentRequired) {
+	if problem != nil && (!sent || len(problem.Errors) > 0 || problem.Type == consentRequired) {
 		return plainPage{Heading: "plain.held", Problem: problem.text(l), Hold: hold, Name: name, Email: email,
-			Billing: billing, Key: uuid.NewString(), seller: s.newerSeller(r, v, problem.Version)}
+			Billing: billing, Key: uuid.NewString(), seller: s.newerSeller(r, v.Event, seller, problem.Version)}
 	}
 	if problem != nil {
 		return plainPage{Heading: "site.failed", Problem: problem.text(l), Choose: true}

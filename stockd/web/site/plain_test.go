@@ -20,7 +20,9 @@ func stubAPI(t *testing.T, docs map[string]string, sent *[]string) string {
 			*sent = append(*sent, r.URL.Path+" "+r.Header.Get("X-Wr-Pass")+" "+r.Header.Get("X-Hold-Token")+" "+string(body))
 		}
 		doc, ok := docs[r.URL.Path]
-		if !ok || strings.Contains(doc, "/problems/") {
+		if !ok && strings.HasSuffix(r.URL.Path, "/seller") {
+			doc = `{"version":0}`
+		} else if !ok || strings.Contains(doc, "/problems/") {
 			w.WriteHeader(http.StatusConflict)
 		}
 		_, _ = io.WriteString(w, doc)

@@ -93,29 +93,41 @@ func (s *shop) fetchSellerVersion(ctx context.Context, name string, version int)
 	return d, err
 }
 
+// checkoutSeller returns the seller for the checkout without JavaScript. It loads one that the cached event lacks.
+func (s *shop) checkoutSeller(r *http.Request, v view) sellerDoc {
+	if !v.SellerFailed() {
+		return v.About.Seller
+	}
+	ctx, cancel := withEventTimeout(r.Context())
+	defer cancel()
+	return s.fetchSeller(ctx, v.Event, "")
+}
+
 // addConsent adds the consent of the buyer's form to the body of an order. It returns the API's problem for a missing
-// consent if the seller has terms, even if the API would not require it.
+// consent if the seller has terms, even if the API would not require it, and a temporary one if the seller is unknown.
 func addConsent(r *http.Request, d sellerDoc, body map[string]any) *problemDoc {
 	if version, err := strconv.Atoi(r.PostFormValue("consent")); err == nil {
 		body["consent"] = map[string]int{"version": version}
 	} else if d.HasTerms() {
 		return &problemDoc{Type: consentRequired, Reason: "missing", Version: d.Version}
+	} else if d.unknown {
+		return &problemDoc{Type: "/problems/internal"}
 	}
 	return nil
 }
 
 const consentRequired = "/problems/consent-required"
 
-// newerSeller returns a version of the seller if it is newer than the view's and can be loaded, and otherwise nil.
-func (s *shop) newerSeller(r *http.Request, v view, version int) *sellerDoc {
-	if version <= v.About.Seller.Version {
-		return nil
+// newerSeller returns a version of the event's seller if it is newer than known and can be loaded, and otherwise known.
+func (s *shop) newerSeller(r *http.Request, event string, known sellerDoc, version int) *sellerDoc {
+	if version <= known.Version {
+		return &known
 	}
 	ctx, cancel := withEventTimeout(r.Context())
 	defer cancel()
-	d, err := s.fetchSellerVersion(ctx, v.Event, version)
+	d, err := s.fetchSellerVersion(ctx, event, version)
 	if err != nil {
-		return nil
+		return &known
 	}
 	return &d
 }

@@ -104,7 +104,31 @@ func TestLegalPageOfAnEventThatTheShopCannotLoad(t *testing.T) {
 func TestCheckoutLoadsTheSellerIfTheServerCouldNot(t *testing.T) {
 	t.Parallel()
 	expectPage(t, shopWithSeller(t, nil), "/buy/", 200, "!data-load-seller")
-	for _, docs := range []map[string]string{nil, {"/v1/events/aurora": `{"name":"Aurora"}`}} {
+	for _, docs := range []map[string]string{nil,
+		{"/v1/events/aurora": `{"name":"Aurora"}`, "/v1/events/aurora/seller": `{"type":"/problems/overloaded"}`}} {
 		expectPage(t, Handler(Config{Event: "aurora", API: stubAPI(t, docs, nil)}), "/buy/", 200, "data-load-seller")
+	}
+}
+
+func TestFormOpensNoOrderWhileTheSellerIsUnknown(t *testing.T) {
+	t.Parallel()
+	const seller = "/v1/events/aurora/seller"
+	var sent []string
+	docs := map[string]string{"/v1/events/aurora": `{"name":"Aurora"}`, seller: `{"type":"/problems/overloaded"}`,
+		"/v1/events/aurora/holds": `{"id":"hold_` + someID + `"}`}
+	h := Handler(Config{Event: "aurora", API: stubAPI(t, docs, &sent)})
+	form := url.Values{"hold": {"hold_" + someID}, "name": {"Ada"}, "key": {someID}}
+	if page := post(t, h, "/buy/order", form); sent != nil || !strings.Contains(page, "try again") ||
+		!strings.Contains(page, `value="Ada"`) {
+		t.Errorf("the shop sent %q and shows %s", sent, page)
+	}
+
+	docs[seller] = `{"version":3,"name":"Club","terms":{"path":"/v1/terms"}}` // the cached event still lacks it
+	const box = `name="consent" value="3" autocomplete="off" required>`
+	if page := post(t, h, "/buy/order", form); sent != nil || !strings.Contains(page, box) {
+		t.Errorf("the shop sent %q and shows %s", sent, page)
+	}
+	if page := post(t, h, "/buy/seats", url.Values{"quantity": {"1"}}); !strings.Contains(page, box) {
+		t.Errorf("the form of a new hold has no checkbox: %s", page)
 	}
 }

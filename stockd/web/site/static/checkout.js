@@ -1,8 +1,8 @@
 // From a hold to a payment: the order fixes the prices, the payment fixes the seats, then the provider's page takes
 // over.
-import {get, newKey, post} from './api.js';
+import {get, newKey, post, Problem} from './api.js';
 import {$} from './dom.js';
-import {showSeller} from './seller.js';
+import {refreshSeller, showSeller} from './seller.js';
 import {language} from './text.js';
 
 const orderKeys = new Map(); // hold → idempotency key of its order, for repeated clicks
@@ -11,6 +11,10 @@ const orderKeys = new Map(); // hold → idempotency key of its order, for repea
 export async function openOrder(hold, buyer) {
   if (!orderKeys.has(hold.id)) orderKeys.set(hold.id, newKey());
   const box = $('consent').querySelector('input');
+  if (box.disabled) {
+    if (!await refreshSeller()) throw new Problem(503);
+    if (!box.disabled) throw new Problem(409, {type: '/problems/consent-required'});
+  }
   const consent = box.checked ? {version: Number(box.value)} : undefined;
   try {
     const {body} = await post(`/v1/holds/${hold.id}/order`, {buyer: {...buyer, language}, consent},

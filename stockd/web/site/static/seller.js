@@ -23,8 +23,12 @@ function showLinks(seller) {
   }
 }
 
+/** Whether the page shows the seller, or knows that there is none. */
+let loaded = serverHasAPI;
+
 /** @param {Seller} seller */
 function show(seller) {
+  loaded = true;
   for (const part of all('.seller, .consent')) part.hidden = !seller.version;
   for (const part of all('[data-seller]')) {
     part.textContent = seller[/** @type {'name' | 'address' | 'email'} */ (part.dataset.seller)] ?? '';
@@ -45,8 +49,15 @@ function show(seller) {
 export async function showSeller(version) {
   const query = version ? `?version=${version}` : '';
   const response = await fetch(`/v1/events/${document.body.dataset.event}/seller${query}`);
-  if (!response.ok) throw new Error(`Loading the seller failed with status ${response.status}.`);
-  const seller = await response.json();
+  const none = response.status === 404 && !version; // nodes of the previous release have no sellers
+  if (!response.ok && !none) throw new Error(`Loading the seller failed with status ${response.status}.`);
+  const seller = none ? {version: 0} : await response.json();
   show(seller);
   return seller;
 }
+
+/**
+ * Reloads the seller, who may have added terms since the page loaded, and reports whether the page knows the seller. It
+ * still does after a failure, if it did before, so that an overloaded API does not stop the sale.
+ */
+export const refreshSeller = () => showSeller().then(() => true, () => loaded);
