@@ -80,11 +80,12 @@ func (b *branding) applyToTickets(doc *paper.Tickets) {
 		Colour: theme.Light.Accent, Logo: b.logo}
 }
 
-// applyToLetter sets a mail's seller and picture. A legal page that is a text links to the shop.
-func (b *branding) applyToLetter(l *mail.Letter, ev *rest.Event) {
-	link := func(name string, p seller.Page) string {
+// applyToLetter sets a mail's seller and picture, and the terms and privacy notice of the accepted version. A legal
+// page that is a text links to the shop.
+func (b *branding) applyToLetter(l *mail.Letter, ev *rest.Event, accepted *seller.Profile) {
+	link := func(name string, p seller.Page, version int32) string {
 		if p.Text != "" {
-			return fmt.Sprintf("/legal/%s?event=%s&version=%d", name, ev.Slug, b.seller.Version)
+			return fmt.Sprintf("/legal/%s?event=%s&version=%d", name, ev.Slug, version)
 		}
 		return p.URL
 	}
@@ -92,6 +93,7 @@ func (b *branding) applyToLetter(l *mail.Letter, ev *rest.Event) {
 	l.Picture = b.picture
 	l.Seller = mail.Seller{Name: b.seller.Name, SenderName: b.seller.Sender(), Address: b.seller.Address,
 		Email: b.seller.Email, Colour: theme.Light.Fill, OnColour: theme.Light.OnFill, Logo: b.logo,
-		TermsURL: link("terms", b.seller.Terms), PrivacyURL: link("privacy", b.seller.Privacy),
-		ImprintURL: link("imprint", b.seller.Imprint)}
+		TermsURL:   link("terms", accepted.Terms, accepted.Version),
+		PrivacyURL: link("privacy", accepted.Privacy, accepted.Version),
+		ImprintURL: link("imprint", b.seller.Imprint, b.seller.Version)}
 }

@@ -53,10 +53,14 @@ func (s *Server) Letter(ctx context.Context, m *ledger.Mail) (*mail.Letter, erro
 	}
 	listSeats(l, ev, own, p)
 	brand, err := s.brandingOf(ctx, ev)
+	accepted := brand.seller
+	if err == nil && o.Consent.Version > 0 {
+		accepted, err = s.Sellers.Version(ctx, ev.Organiser, o.Consent.Version)
+	}
 	if err != nil {
 		return nil, err
 	}
-	brand.applyToLetter(l, ev)
+	brand.applyToLetter(l, ev, &accepted)
 	until, err := s.RefundsUntil(ctx, ev, &o)
 	returnable := slices.ContainsFunc(own, func(t ledger.Ticket) bool { return !t.CheckedIn })
 	if until.After(s.Now()) && o.Total > 0 && !l.Desk && returnable {
