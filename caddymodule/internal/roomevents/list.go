@@ -79,9 +79,8 @@ func (e *Event) ETag(etag string) string {
 
 // List is an immutable snapshot of a room's events. It is nil if the room's owner does not list them.
 type List struct {
-	tag     string
-	bySlug  map[string]*Event
-	selling bool // at least one event's sale is not over
+	tag    string
+	bySlug map[string]*Event
 }
 
 // Tag returns the value for room.Report.EventsTag.
@@ -107,8 +106,7 @@ func (l *List) Update(answer *room.Answer) *List {
 		if previous.About != e.About {
 			shown = Describe(e.About)
 		}
-		event := newEvent(e, shown)
-		next.bySlug[e.Slug], next.selling = event, next.selling || !event.Over()
+		next.bySlug[e.Slug] = newEvent(e, shown)
 	}
 	return next
 }

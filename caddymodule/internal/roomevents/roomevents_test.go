@@ -54,7 +54,7 @@ func TestSelect(t *testing.T) {
 		"an unknown slug":             {byPath.Select(both, "other"), `{"state":"unknown"}`},
 		"an owner that lists nothing": {byPath.Select(listOf(both, ""), "club"), ""},
 		"no path, another on sale":    {plain.Select(both, ""), ""},
-		"no path, the only event":     {plain.Select(listOf(nil, "b", arena), ""), `{"slug":"arena","state":"cancelled"}`},
+		"no path, the only event":     {plain.Select(listOf(nil, "b", arena), ""), ""},
 	} {
 		header := http.Header{}
 		if c.event.SetHeader(header); header.Get("Wr-Event") != c.want {

@@ -4,8 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"strings"
-
-	"ticketrush/room"
 )
 
 // PathForm describes a valid event path, for error messages.
@@ -51,16 +49,9 @@ func (s Selector) Slug(uri string) string {
 // Select returns the event with the given slug, or the room's default event if slug is empty. An event that the list
 // lacks has the state "unknown". The result is nil if the data of the whole room applies instead.
 //
-// Without an event path, visitors of different events cannot be told apart. The result is then nil, unless the default
-// event is cancelled and the room has nothing else to sell.
+// Without an event path the result is always nil, because the room may protect more than its default event.
 func (s Selector) Select(l *List, slug string) *Event {
-	if s.prefix == "" {
-		if e := l.find(s.fallback); e.State == room.EventCancelled && !l.selling {
-			return e
-		}
-		return nil
-	}
-	if slug = cmp.Or(slug, s.fallback); l == nil || slug == "" {
+	if slug = cmp.Or(slug, s.fallback); s.prefix == "" || l == nil || slug == "" {
 		return nil
 	}
 	return l.find(slug)
