@@ -140,11 +140,16 @@ func (w *siteWriter) processHeaders(status int) {
 			w.room.log.Warn("failed to release the slot; it stays taken until the pass expires", zap.Error(err))
 		}
 	}
-	if name := h.Get("Wr-Room"); name != "" && name != w.room.roomName {
-		return // the headers are for another room in front of the same site
+	name := h.Get("Wr-Room")
+	foreign := name != "" && name != w.room.roomName
+	if foreign && respond.Wraps[*siteWriter](w.ResponseWriter) {
+		return // an outer room processes the headers next
 	}
 	h.Del("Wr-Room")
-	command, pressure := popHeader(h, "Wr-Command"), popHeader(h, "Wr-Pressure")
+	command, pressure := respond.PopHeader(h, "Wr-Command"), respond.PopHeader(h, "Wr-Pressure")
+	if foreign {
+		return // no room in front of the site has that name
+	}
 	if pressure != "" {
 		w.reportPressure(pressure)
 	}
@@ -156,16 +161,6 @@ func (w *siteWriter) processHeaders(status int) {
 	if err := w.runCommand(ctx, strings.TrimSpace(command)); err != nil {
 		w.room.log.Warn("failed to run the site's Wr-Command", zap.String("command", command), zap.Error(err))
 	}
-}
-
-// popHeader removes a header and returns its first value. The name must be in canonical form.
-func popHeader(h http.Header, name string) string {
-	all := h[name]
-	if len(all) == 0 {
-		return ""
-	}
-	delete(h, name)
-	return all[0]
 }
 
 func (w *siteWriter) reportPressure(text string) {

@@ -22,8 +22,8 @@ func TestSiteCommandSelectsItsRoom(t *testing.T) {
 	for _, c := range []struct {
 		room     string
 		admitted bool
-	}{{"other", true}, {"demo", false}} {
-		if a := f.get("/release?room=" + c.room); a.Header.Get("Wr-Room") != "" {
+	}{{"other", true}, {"unknown", true}, {"demo", false}} {
+		if a := f.get("/release?room=" + c.room); a.Header.Get("Wr-Room")+a.Header.Get("Wr-Command") != "" {
 			t.Errorf("the visitor sees %v", a.Header)
 		}
 		if a := f.get("/buy/"); (a.StatusCode == http.StatusOK) != c.admitted {

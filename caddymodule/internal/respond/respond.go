@@ -112,3 +112,22 @@ func RedirectWithBody(w http.ResponseWriter, r *http.Request, to string) {
 	SetHeaders(w.Header(), "Location", to, "Cache-Control", "no-store, private")
 	w.WriteHeader(http.StatusTemporaryRedirect)
 }
+
+// PopHeader removes a header and returns its first value. The name must be in canonical form.
+func PopHeader(h http.Header, name string) string {
+	all := h[name]
+	if len(all) == 0 {
+		return ""
+	}
+	delete(h, name)
+	return all[0]
+}
+
+// Wraps reports whether w, or a writer that it wraps, has the type T.
+func Wraps[T http.ResponseWriter](w http.ResponseWriter) bool {
+	if _, ok := w.(T); ok {
+		return true
+	}
+	wrapper, ok := w.(interface{ Unwrap() http.ResponseWriter })
+	return ok && Wraps[T](wrapper.Unwrap())
+}
