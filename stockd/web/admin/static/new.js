@@ -1,7 +1,7 @@
 // A new event from a spreadsheet of seats, or in the hall of an earlier event.
 import {get, post, allEvents, pathOf, saveAs} from './api.js';
 import {element, fill, div, button, card, hint, say, warnings} from './dom.js';
-import {form, field, fileField, choice, grid, more, dialog, faults, wrong} from './form.js';
+import {form, field, fileField, choice, grid, dialog, faults, wrong} from './form.js';
 import {count, major, ownZone, slugOf, sum} from './format.js';
 import {hallOfChart, hallOfMap, colourOf, swatch} from './hall.js';
 import {PriceEditor} from './prices.js';
@@ -115,9 +115,8 @@ export async function newEventPage({put, go, signal}) {
       grid(timeField('Start', 'starts_at', {required: true}), timeField('End', 'ends_at', {help: 'Optional'}),
         timeField('Sales start', 'opens_at', {help: 'Optional. You still have to press Open sales.'}),
         timeField('Sales end', 'sales_until', {help: 'Empty: at the start. The counter sells until the event ends.'})),
-      more('Short name and waiting room', grid(
-        field('Short name', 'slug', {maxLength: 63, help: 'Used in the event’s address. Empty: made from name and date'}),
-        rooms))),
+      grid(field('Short name', 'slug',
+        {maxLength: 63, help: 'Used in the event’s address. Empty: made from name and date'}), rooms)),
     card(['3. The prices', choice('Currency', 'currency', Intl.supportedValuesOf('currency'),
       {value: events.at(-1)?.currency ?? 'EUR', onchange: () => editor?.total()})], prices));
   f.addEventListener('input', showDays);

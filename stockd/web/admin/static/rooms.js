@@ -20,7 +20,7 @@ export async function roomFields() {
       && field('Name of the new room', 'new_room', /** @type {object} */ ({maxLength: 32, required: true})),
     value && !rooms.find(({name}) => name === value)?.served
       && warnings(['This waiting room does not exist yet. Nobody can buy online until the operator starts it.']));
-  const help = rooms.length || operator ? 'Queues fans when many come at once'
+  const help = rooms.length || operator ? 'Queues fans when many come at once. You cannot change it later.'
     : 'Your operator has not opened a room to you';
   return div('stack', choice('Waiting room', 'room', options, /** @type {object} */ ({help, onchange})), details);
 }
