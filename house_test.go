@@ -156,7 +156,7 @@ var allowed = map[string][]string{
 		"stockd/order"},
 	"stockd/internal/rest/events": {"client", "ledger", "ledger/finance", "ledger/money", "pass", "stockd/chart",
 		"stockd/internal/rest", "stockd/internal/rest/problem", "stockd/mail", "stockd/node", "stockd/owner",
-		"stockd/stock", "stockd/locale"},
+		"stockd/stock", "stockd/locale", "stockd/ticket/paper"},
 	"stockd/internal/rest/sellers": {"stockd/internal/rest", "stockd/internal/rest/problem", "stockd/internal/seller"},
 	"stockd/internal/feed":         {"ledger/db", "stockd/stock"},
 	"stockd/internal/rest/feed":    {"stockd/internal/feed", "stockd/internal/rest", "stockd/internal/rest/problem"},

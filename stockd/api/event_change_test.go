@@ -2,8 +2,10 @@ package api
 
 import (
 	"encoding/base64"
+	"encoding/binary"
 	"encoding/json"
 	"fmt"
+	"hash/crc32"
 	"slices"
 	"strings"
 	"sync"
@@ -87,6 +89,14 @@ func TestTerms(t *testing.T) {
 	c.reconcile()
 }
 
+// pngHeaderURL returns the data URL of a PNG file that ends after its header.
+func pngHeaderURL(width, height uint32) string {
+	be := binary.BigEndian
+	header := append(be.AppendUint32(be.AppendUint32([]byte("IHDR"), width), height), 8, 2, 0, 0, 0)
+	file := be.AppendUint32(append([]byte("\x89PNG\r\n\x1a\n\x00\x00\x00\x0d"), header...), crc32.ChecksumIEEE(header))
+	return "data:image/png;base64," + base64.StdEncoding.EncodeToString(file)
+}
+
 func changesTexts(t *testing.T, c *cluster) {
 	created, ops := c.gala("texts", ""), bearerKey(opsKey)
 	const change = `{"name":"Fête","venue":"Hall","description":"One\nTwo","doors_at":"2035-12-24T19:00:00+01:00",
@@ -94,6 +104,11 @@ func changesTexts(t *testing.T, c *cluster) {
 		"types":["child"],"prices":[{"category":"B","type":"child","face":"12.00"}],
 		"remove_prices":[{"category":"B","type":"adult"}]}`
 	c.change("texts?dry_run=true", change).want(t, 200, "").shows(t, `{"member":"name","from":"Gala","to":"Fête"}`)
+	c.change("texts?dry_run=true", change).shows(t, "!without the picture")
+	c.change("texts?dry_run=true", `{"picture":"`+pngHeaderURL(5000, 4000)+`"}`).want(t, 200, "").
+		shows(t, "without the picture", "5000 × 4000 pixels")
+	c.change("texts?dry_run=true", `{"picture":"`+pngHeaderURL(50, 40)+`"}`).want(t, 200, "").
+		shows(t, "without the picture")
 	c.change("texts?dry_run=yes", change).want(t, 422, "invalid")
 	c.do(0, "GET", "/v1/events/texts", "").shows(t, `"version":1,`, "!Fête")
 	c.change("texts", change).want(t, 200, "")

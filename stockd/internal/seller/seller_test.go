@@ -11,6 +11,8 @@ import (
 	"image/png"
 	"strings"
 	"testing"
+
+	"ticketrush/stockd/ticket/paper"
 )
 
 func TestValidateRejectsWithReason(t *testing.T) {
@@ -120,12 +122,17 @@ func TestNewLogoReencodes(t *testing.T) {
 		"16-bit PNG": {append(pngFile(t, image.NewNRGBA64(image.Rect(0, 0, 1440, 100))), "<script>"...),
 			image.Config{ColorModel: color.NRGBAModel, Width: 720, Height: 50}, "png"},
 		"grey JPEG": {photo.Bytes(), image.Config{ColorModel: color.YCbCrModel, Width: 150, Height: 240}, "jpeg"},
-		"WebP":      {webp, image.Config{ColorModel: color.NRGBAModel, Width: 1, Height: 1}, "png"},
+		"widest PNG": {pngFile(t, image.NewGray(image.Rect(0, 0, logoSideMax, 1))),
+			image.Config{ColorModel: color.RGBAModel, Width: 720, Height: 1}, "png"},
+		"WebP": {webp, image.Config{ColorModel: color.NRGBAModel, Width: 1, Height: 1}, "png"},
 	} {
 		logo, reason := NewLogo(c.file)
 		got, kind, err := image.DecodeConfig(bytes.NewReader(logo))
 		if err != nil || got != c.want || kind != c.kind || bytes.Contains(logo, []byte("<script>")) {
 			t.Errorf("%s became %s of %d × %d: %s %v", name, kind, got.Width, got.Height, reason, err)
+		}
+		if _, err := paper.NewLogo(logo); err != nil {
+			t.Errorf("tickets would omit the %s: %v", name, err)
 		}
 	}
 }

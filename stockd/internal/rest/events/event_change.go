@@ -62,7 +62,7 @@ func (s *Server) ChangeEvent(w http.ResponseWriter, r *http.Request) error {
 	if err := s.checkDiscounts(r.Context(), ev, next); err != nil {
 		return err
 	}
-	warnings := s.changeWarnings(ev, next, &body)
+	warnings := append(s.changeWarnings(ev, next, &body), s.pictureWarnings(change.Picture)...)
 	if dry {
 		return s.writeChange(w, next, change.Differences, warnings)
 	}

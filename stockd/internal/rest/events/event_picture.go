@@ -6,6 +6,7 @@ import (
 	"encoding/base64"
 	"encoding/binary"
 	"errors"
+	"fmt"
 	"image"
 	"image/jpeg"
 	"net/http"
@@ -19,13 +20,14 @@ import (
 	"ticketrush/ledger"
 	"ticketrush/stockd/internal/rest"
 	"ticketrush/stockd/internal/rest/problem"
+	"ticketrush/stockd/ticket/paper"
 )
 
 const (
 	PictureMax  = 1 << 20 // bytes
 	picturesMax = 32      // cached per node
 
-	// Nodes never decode an image, but every buyer's browser does, at four bytes per pixel.
+	// Every buyer's browser decodes the image, at four bytes per pixel. Tickets have a lower limit; see pictureWarnings.
 	pictureSideMax   = 16_384
 	picturePixelsMax = 50_000_000
 )
@@ -54,6 +56,20 @@ func readPicture(url string, f *problem.FieldErrors) (body []byte, digest string
 		}
 	}
 	return body, strings.Trim(rest.EntityTag(body), `"`)
+}
+
+// pictureWarnings returns a warning if tickets and mails cannot show a new image. Such an image is still accepted,
+// because the previous release accepted it and browsers may show it.
+func (s *Server) pictureWarnings(file []byte) []string {
+	if len(file) == 0 {
+		return nil
+	}
+	s.decodingPicture.Lock()
+	defer s.decodingPicture.Unlock()
+	if _, err := paper.NewPicture(file); err != nil {
+		return []string{fmt.Sprintf("Tickets and mails will be without the picture, because %v.", err)}
+	}
+	return nil
 }
 
 // imageSize returns the dimensions that the header of a JPEG, PNG or WebP declares, or zeros if it has none. It reads

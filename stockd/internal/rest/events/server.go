@@ -3,6 +3,7 @@ package events
 
 import (
 	"context"
+	"sync"
 	"time"
 
 	"ticketrush/client"
@@ -26,6 +27,8 @@ type Server struct {
 	Config
 	maps     mapCache
 	pictures pictureCache
+
+	decodingPicture sync.Mutex // allows one decoded upload in memory at a time
 }
 
 // New returns a Server.

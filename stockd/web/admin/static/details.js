@@ -15,6 +15,7 @@ const times = {
 };
 const limits = {tid: 'Tickets per visitor', account: 'Tickets per account', document: 'Tickets per ID document'};
 const pictureMax = 1_000_000; // bytes
+const pixelsMax = 12_000_000; // tickets and mails omit a larger picture
 
 const dataURL = (blob) => new Promise((done, failed) => {
   Object.assign(new FileReader(), {onload: (e) => done(e.target.result), onerror: failed}).readAsDataURL(blob);
@@ -26,7 +27,8 @@ async function pictureOf(file) {
     throw wrong('picture', 'This file is not a picture. Choose a JPEG, PNG or WebP file.');
   });
   let blob = file;
-  for (let side = 2000; blob.size > pictureMax; side *= 0.75) {
+  const tooManyPixels = () => blob === file && image.width * image.height > pixelsMax;
+  for (let side = 2000; blob.size > pictureMax || tooManyPixels(); side *= 0.75) {
     const scale = Math.min(1, side / Math.max(image.width, image.height));
     const canvas = new OffscreenCanvas(image.width * scale, image.height * scale);
     canvas.getContext('2d').drawImage(image, 0, 0, canvas.width, canvas.height);
