@@ -68,7 +68,7 @@ async function choose() {
   const [event, {body: {orders, tickets}}] = await Promise.all([eventOf(), get('/v1/orders')]);
   const known = [...tickets.map(ticketEntry), ...orders.map(orderEntry)];
   if (known.length === 1 && !query.has('all')) return location.replace(known[0].firstChild.href);
-  const mailed = offerMail(event);
+  const mailed = await offerMail(event);
   if (known.length) say(t('find.title'), '');
   else say(t('find.none'), sentences(t('find.elsewhere'), !mailed && t('find.ask')));
   $('known').replaceChildren(...known);
@@ -83,7 +83,7 @@ async function refuse(problem) {
     return buttons([[t('order.retry'), () => location.reload()]]);
   } else if (query.get('ticket')) fail(t('find.foreign_ticket'), t('find.foreign_ticket_lead'));
   else {
-    offerMail(await eventOf());
+    await offerMail(await eventOf());
     fail(t('find.foreign'), t('find.elsewhere'));
   }
   return buttons([toEvent]);
