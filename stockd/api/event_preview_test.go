@@ -22,6 +22,10 @@ func TestPreviewShowsOnlyItsDraft(t *testing.T) {
 	}
 	c.change("draft", `{"picture":"`+pixelURL+`"}`).want(t, 200, "")
 	link := c.do(0, "POST", "/v1/events/draft/previews", "", key).want(t, 201, "")
+	until, _ := time.Parse(time.RFC3339, link.string("expires_at"))
+	if time.Until(until).Round(time.Hour) != 24*time.Hour {
+		t.Errorf("the preview expires at %s, want in a day", until)
+	}
 	query := strings.TrimPrefix(link.string("path"), "/events/draft")
 
 	if shown := c.do(0, "GET", "/v1/events/draft"+query, "").want(t, 200, ""); shown.body["general_admission"] != nil {
