@@ -42,7 +42,7 @@ type fakeNode struct {
 func newFakeNode(n int) *fakeNode {
 	f := &fakeNode{resume: make(chan struct{})}
 	for i := n; i > 0; i-- {
-		row := db.BuyersPageRow{CreatedAt: time.Unix(int64(1e9+(i+1)/3), 0)}
+		row := db.BuyersPageRow{CreatedAt: time.Unix(int64(1e9+i/3), 0)}
 		binary.BigEndian.PutUint32(row.ID[12:], uint32(i))
 		f.orders = append(f.orders, row)
 	}
