@@ -58,7 +58,7 @@ func (h *Handler) guard(w http.ResponseWriter, r *http.Request, next caddyhttp.H
 		h.admitted.Inc()
 		return h.forward(w, r, next, v, vars)
 	}
-	vars["waiting_room.state"] = "none"
+	vars["waiting_room.state"], vars[handlerVar] = "none", h
 	h.readPlace(r, &v)
 	mode := h.effectiveMode()
 	if mode != modeEnforce {
@@ -164,6 +164,9 @@ func (h *Handler) rejectWrongHost(w http.ResponseWriter, r *http.Request) bool {
 
 // roomVar is the request variable with the name of the last room that handled the request.
 const roomVar = upstream.RoomVar
+
+// handlerVar is the request variable with the *Handler of the last room for which the request had no pass.
+const handlerVar = "waiting_room_handler"
 
 // addPlaceholders exposes the request's waiting_room.* variables as {http.waiting_room.*} placeholders.
 func addPlaceholders(r *http.Request, vars map[string]any) {

@@ -3,6 +3,7 @@ package caddymodule
 import (
 	"net/http"
 	"net/http/httptest"
+	"sync/atomic"
 	"testing"
 )
 
@@ -29,5 +30,22 @@ func TestSiteCommandSelectsItsRoom(t *testing.T) {
 		if a := f.get("/buy/"); (a.StatusCode == http.StatusOK) != c.admitted {
 			t.Errorf("after a release in %s: status %d", c.room, a.StatusCode)
 		}
+	}
+}
+
+func TestHoldsOfOtherEventsNeedNoPassAtTheEdge(t *testing.T) {
+	c, e := newNodes(t, 1), newEdge(t)
+	c.start(0)
+	api := "\n}\nstockd /v1/* " + startEchoNode(t, new(atomic.Int64)) + " {\nkey " + e.write("api.key", "secret") + "\n}"
+	hold := func(event string) int { return e.fan().do("POST", "/v1/events/"+event+"/holds", "{}").StatusCode }
+	const room = "waiting_room demo {\nprotect /buy/*\nevent arena"
+	e.mustLoad(c.global(e, "a"), room+"\nevent_path /buy/demo/*"+api)
+	e.until("the hold of another event reaches the node", func() bool { return hold("club") == http.StatusOK })
+	if got := hold("ARENA"); got != http.StatusForbidden {
+		t.Errorf("a hold of the room's event: status %d", got)
+	}
+	e.mustLoad(c.global(e, "a"), room+api)
+	if got := hold("club"); got != http.StatusForbidden {
+		t.Errorf("without event_path: status %d", got)
 	}
 }

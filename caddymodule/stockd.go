@@ -58,6 +58,10 @@ func (g *Gate) ServeHTTP(w http.ResponseWriter, r *http.Request, next caddyhttp.
 	if admitted, _ := caddyhttp.GetVar(r.Context(), admittedVar(name)).(bool); admitted {
 		return next.ServeHTTP(w, r)
 	}
+	event := path.Base(path.Dir(path.Clean(strings.ToLower(r.URL.Path))))
+	if h, ok := caddyhttp.GetVar(r.Context(), handlerVar).(*Handler); ok && h.events.Excludes(h.keeper.Events(), event) {
+		return next.ServeHTTP(w, r) // the event has another room or none, so stockd decides
+	}
 	metrics.requests.WithLabelValues(name, "refused").Inc()
 	problem.AdmissionRequired.WithJoin("/.wr/v1/" + name + "/join").Write(w)
 	return nil

@@ -93,3 +93,15 @@ func TestApply(t *testing.T) {
 		}
 	}
 }
+
+func TestExcludes(t *testing.T) {
+	s, l := mustSelector(t, "/buy/*", "arena"), listOf(nil, "a", room.Event{Slug: "club"})
+	for event, want := range map[string]bool{"jazz": true, "club": false, "arena": false, "evt_1": false} {
+		if got := s.Excludes(l, event); got != want {
+			t.Errorf("%s: got %t", event, got)
+		}
+	}
+	if s.Excludes(nil, "jazz") {
+		t.Error("an event is excluded without a list")
+	}
+}
