@@ -54,7 +54,7 @@ func TestSelect(t *testing.T) {
 		"an unknown slug":             {byPath.Select(both, "other"), `{"state":"unknown"}`},
 		"an owner that lists nothing": {byPath.Select(listOf(both, ""), "club"), ""},
 		"no path, another on sale":    {plain.Select(both, ""), ""},
-		"no path, the only event":     {plain.Select(listOf(nil, "b", arena), ""), `{"slug":"arena","state":"cancelled"}`},
+		"no path, the only event":     {plain.Select(listOf(nil, "b", arena), ""), ""},
 	} {
 		header := http.Header{}
 		if c.event.SetHeader(header); header.Get("Wr-Event") != c.want {
@@ -91,5 +91,17 @@ func TestApply(t *testing.T) {
 		if got := newEvent(room.Event{State: c.state}, nil).Apply(room.View{Standing: c.in}); got.Standing != c.want {
 			t.Errorf("%+v: got %s", c, got.Standing)
 		}
+	}
+}
+
+func TestExcludes(t *testing.T) {
+	s, l := mustSelector(t, "/buy/*", "arena"), listOf(nil, "a", room.Event{Slug: "club"})
+	for event, want := range map[string]bool{"jazz": true, "club": false, "arena": false, "evt_1": false} {
+		if got := s.Excludes(l, event); got != want {
+			t.Errorf("%s: got %t", event, got)
+		}
+	}
+	if s.Excludes(nil, "jazz") {
+		t.Error("an event is excluded without a list")
 	}
 }
