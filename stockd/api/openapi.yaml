@@ -4710,6 +4710,7 @@ components:
         code: {type: string, description: 'What the QR code says: signed, checked at the gate without a network. Empty while the ticket needs a name, and of a void one.'}
         state: {type: string, enum: [valid, void]}
         void_reason: {type: string, enum: [refunded, reissued, transferred, charged_back, cancelled]}
+        order_number: {type: string, description: The number that the door and support search for.}
         holder: {type: string, description: The name that it is bound to.}
         needs_name: {type: boolean, description: It has no code before it has a name.}
         checked_in:

@@ -59,6 +59,11 @@ func TestOneShopForAllEvents(t *testing.T) {
 	ada.until("see the image and no link", `picture.naturalWidth > 0 && !buy.href`)
 	ada.auditShopPage("preview")
 
+	demo.addYardEvent(t, "folk", `,"open":true`)
+	ben := newFan(t, chromium, "no room", 390)
+	ben.do("buy without a pass", chromedp.Navigate(demo.Site+"/events/folk/buy/"), visible("#choose"),
+		click(`#areas [data-step="1"]`), click("#picked-hold"), visible("#buyer"))
+
 	demo.addYardEvent(t, "jazz", `,"open":true,"room":"demo"`)
 	open("/events/jazz", "#how", "Pick your tickets")
 	ada.auditShopPage("event")

@@ -20,7 +20,6 @@ func TestTicketDays(t *testing.T) {
 	ada.press("New event")
 	ada.upload("Spreadsheet of seats", "field.csv", "section,row,seat,category,capacity\nField,,,Standing,500\n")
 	ada.expectText("#hall", "500 standing places")
-	ada.press("Short name and waiting room")
 	ada.fill("Name", "Festival", "Short name", "fest", "Time zone of the venue", "Europe/Berlin",
 		"Start", "2033-07-22T12:00", "End", "2033-07-23T04:00", "Price, Standing, adult", "40")
 	ada.until("see no days for one night", `!document.querySelector('.days').checkVisibility()`)

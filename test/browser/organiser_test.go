@@ -82,7 +82,6 @@ func (s *staff) createEvent() {
 	s.expectText("#hall", "40 seats and 200 standing places")
 	s.upload("Spreadsheet of seats", "hall.csv", townHall())
 	s.expectText("#hall", "480 seats and 3,000 standing places")
-	s.press("Short name and waiting room")
 	s.fill("Name", "Sumer concert", "Venue", "Town hall", "Time zone of the venue", "Europe/Berlin",
 		"Start", "2033-03-27T02:30", "Short name", concert,
 		"Price, Gold, adult", "1,200", "Price, Silver, adult", "35", "Price, Standing, adult", "19,50")

@@ -19,7 +19,7 @@ func TestShopResendsTickets(t *testing.T) {
 	ada, laptop := newFan(t, chromium, "Ada gets mail", 390), newFan(t, chromium, "Ada's new laptop", 0)
 	ada.do("choose German", chromedp.Navigate(demo.Site+"/?lang=de"))
 	order := ada.buy(demo, 2)
-	ada.expectText("#lead", "Wir haben Ihre Tickets an a•••@example.org gesendet.")
+	ada.expectText("#lead", "Wir haben Ihre Tickets an ada@example.org gesendet.")
 	ada.expectText("#number", order[len(order)-12:])
 
 	// The demo's mailbox accepts every message, so simulate a failed delivery in the outbox.

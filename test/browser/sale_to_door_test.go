@@ -76,7 +76,6 @@ func (s *staff) openSalesInArena(name string) string {
 	s.press("Events", "New event")
 	s.fill("Or the hall of another event", "Northern Lights: the last night of the tour")
 	s.expectText("#hall", "seats and")
-	s.press("Short name and waiting room")
 	s.fill("Name", name, "Waiting room", "demo", "Time zone of the venue", "UTC",
 		"Start", time.Now().UTC().Add(3*time.Hour).Format("2006-01-02T15:04"))
 	s.press("Create the draft")

@@ -22,7 +22,6 @@ func TestSharedRoom(t *testing.T) {
 		ada.press("Events", "New event")
 		ada.upload("Spreadsheet of seats", "club.csv", "section,row,seat,category,capacity\nFloor,,,Standing,166\n")
 		ada.expectText("#hall", "166 standing places")
-		ada.press("Short name and waiting room")
 		ada.fill("Waiting room", "A new room…")
 		ada.expectText("#new-event .alarm", "does not exist yet")
 		ada.auditScreens("a new room")

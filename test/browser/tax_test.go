@@ -17,7 +17,6 @@ func TestPriceFormTakesTaxRates(t *testing.T) {
 	s.press("New event")
 	s.upload("Spreadsheet of seats", "hall.csv", townHall())
 	s.expectText("#hall", "480 seats")
-	s.press("Short name and waiting room")
 	s.fill("Name", "Concert", "Start", "2033-07-24T20:00", "Short name", concert, "Price, Gold, adult", "107",
 		"Fee, Gold, adult", "2,38", "Price, Silver, adult", "35", "Price, Standing, adult", "20",
 		"Tax rate of all prices", "700")

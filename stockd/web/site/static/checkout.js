@@ -2,6 +2,7 @@
 // over.
 import {get, newKey, post, Problem} from './api.js';
 import {$} from './dom.js';
+import {orderPath} from './paths.js';
 import {refreshSeller, showSeller} from './seller.js';
 import {language} from './text.js';
 
@@ -37,7 +38,7 @@ export async function openOrder(hold, buyer) {
  * the API.
  */
 export async function pay(orderId) {
-  const wish = {provider: document.body.dataset.provider, return_url: `/tickets?order=${orderId}&payment=made`};
+  const wish = {provider: document.body.dataset.provider, return_url: `${orderPath(orderId)}&payment=made`};
   const {body} = await post(`/v1/orders/${orderId}/payments`, wish, {key: newKey()});
   return body;
 }
