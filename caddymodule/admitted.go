@@ -40,6 +40,10 @@ func (h *Handler) forward(w http.ResponseWriter, r *http.Request, next caddyhttp
 func (h *Handler) setVisitorHeaders(r *http.Request, v *visit, vars map[string]any) {
 	h.forwardReferrer(r)
 	h.hideCookies(r)
+	if r.Header["X-Wr-Pass"] != nil && h.excludesHold(r) {
+		vars[handlerVar] = h
+		return // stockd needs the pass of an earlier room
+	}
 	tid, class := v.tid.String(), int(room.RankClass(v.rank))
 	respond.SetHeaders(r.Header,
 		"X-Wr-Room", h.Room,

@@ -165,7 +165,7 @@ func (h *Handler) rejectWrongHost(w http.ResponseWriter, r *http.Request) bool {
 // roomVar is the request variable with the name of the last room that handled the request.
 const roomVar = upstream.RoomVar
 
-// handlerVar is the request variable with the *Handler of the last room for which the request had no pass.
+// handlerVar is the request variable with the *Handler of the last room that forwarded no pass.
 const handlerVar = "waiting_room_handler"
 
 // addPlaceholders exposes the request's waiting_room.* variables as {http.waiting_room.*} placeholders.

@@ -49,3 +49,22 @@ func TestHoldsOfOtherEventsNeedNoPassAtTheEdge(t *testing.T) {
 		t.Errorf("without event_path: status %d", got)
 	}
 }
+
+func TestHoldCarriesThePassOfItsEventsRoom(t *testing.T) {
+	c, e := newNodes(t, 1), newEdge(t)
+	c.start(0)
+	e.mustLoad(c.global(e, "a"), "route {\n"+
+		"waiting_room demo {\nprotect /buy/*\nrate 200\nevent arena\nevent_path /buy/demo/*\n}\n"+
+		"waiting_room other {\nprotect /other/*\nrate 200\nevent club\nevent_path /other/*\n}\n"+
+		"stockd /v1/* "+startEchoNode(t, new(atomic.Int64))+" {\nkey "+e.write("api.key", "secret")+"\n}\nrespond ok\n}")
+	f := e.fan()
+	roomOf := func(event string) string { return f.do("POST", "/v1/events/"+event+"/holds", "{}").Header.Get("Echo-Room") }
+	f.enter()
+	f.do("POST", "/.wr/v1/other/join", "{}")
+	e.until("the fan is inside both rooms", func() bool {
+		return f.do("POST", "/.wr/v1/other/claim", "{}").StatusCode == http.StatusCreated
+	})
+	if got := roomOf("arena") + " " + roomOf("club"); got != "demo other" {
+		t.Errorf("the holds have the passes of the rooms %q", got)
+	}
+}

@@ -58,8 +58,7 @@ func (g *Gate) ServeHTTP(w http.ResponseWriter, r *http.Request, next caddyhttp.
 	if admitted, _ := caddyhttp.GetVar(r.Context(), admittedVar(name)).(bool); admitted {
 		return next.ServeHTTP(w, r)
 	}
-	event := path.Base(path.Dir(path.Clean(strings.ToLower(r.URL.Path))))
-	if h, ok := caddyhttp.GetVar(r.Context(), handlerVar).(*Handler); ok && h.events.Excludes(h.keeper.Events(), event) {
+	if h, ok := caddyhttp.GetVar(r.Context(), handlerVar).(*Handler); ok && h.excludesHold(r) {
 		return next.ServeHTTP(w, r) // the event has another room or none, so stockd decides
 	}
 	metrics.requests.WithLabelValues(name, "refused").Inc()
@@ -79,6 +78,12 @@ func needsPass(r *http.Request) bool {
 	// Clean the path as stockd's router does, so that extra slashes and dots cannot evade the check.
 	parts := strings.Split(strings.Trim(path.Clean("/"+strings.ToLower(r.URL.Path)), "/"), "/")
 	return len(parts) == 4 && parts[0] == "v1" && parts[1] == "events" && parts[3] == "holds"
+}
+
+// excludesHold reports whether r requests a hold for an event that is known to be outside the room.
+func (h *Handler) excludesHold(r *http.Request) bool {
+	event := path.Base(path.Dir(path.Clean(strings.ToLower(r.URL.Path))))
+	return needsPass(r) && h.events.Excludes(h.keeper.Events(), event)
 }
 
 var _ caddyhttp.MiddlewareHandler = (*Gate)(nil)

@@ -17,6 +17,7 @@ func startEchoNode(t *testing.T, requests *atomic.Int64) string {
 	api := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		requests.Add(1)
 		w.Header().Set("Content-Type", "application/json")
+		w.Header().Set("Echo-Room", r.Header.Get("X-Wr-Room"))
 		if r.URL.Query().Has("node-allows") {
 			w.Header().Set("Access-Control-Allow-Origin", r.Header.Get("Origin"))
 		}

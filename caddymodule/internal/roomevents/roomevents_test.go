@@ -104,4 +104,7 @@ func TestExcludes(t *testing.T) {
 	if s.Excludes(nil, "jazz") {
 		t.Error("an event is excluded without a list")
 	}
+	if mustSelector(t, "/buy/*", "evt_1").Excludes(l, "jazz") {
+		t.Error("an event is excluded although it may be the default event")
+	}
 }

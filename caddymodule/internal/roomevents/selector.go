@@ -58,7 +58,8 @@ func (s Selector) Select(l *List, slug string) *Event {
 }
 
 // Excludes reports whether an event, named by its slug or ID, is known to be outside the room. That takes an event
-// path, and a slug, because the list has no IDs.
+// path, and slugs for both the event and the default event, because the list has no IDs.
 func (s Selector) Excludes(l *List, event string) bool {
-	return s.prefix != "" && l != nil && l.bySlug[event] == nil && event != s.fallback && !strings.HasPrefix(event, "evt_")
+	return s.prefix != "" && l != nil && l.bySlug[event] == nil && event != s.fallback &&
+		!strings.HasPrefix(event, "evt_") && !strings.HasPrefix(s.fallback, "evt_")
 }
