@@ -8,6 +8,7 @@ import (
 	"image"
 	"image/png"
 	"net/http"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -306,7 +307,10 @@ func (s *staff) sellAtBoxOffice() {
 	s.press("Complete the sale")
 	s.expectRow("Till", "Ben|Card|2|0|€110.00")
 	s.expectText("#till", "agrees with the ledger")
-	s.press("Refund "+number, "Floor, child: €10.00", "Refund")
+	s.press("Refund " + number)
+	s.expectText(".refund-lines", "Floor, no. ")
+	lines := texts(s.fan, ".refund-lines label")
+	s.press(lines[slices.IndexFunc(lines, func(line string) bool { return strings.Contains(line, "child") })], "Refund")
 	s.expectRow("Till", "Ben|Cash|3|1|€49.00|€10.00|€39.00")
 	s.auditScreens("sold")
 

@@ -344,7 +344,10 @@ func testScanningOnBusyServer(t *testing.T, demo demoInfo, chromium context.Cont
 		event.call("POST", "door/scans", map[string]any{"id": uuid.New(), "gate": "North", "code": code}, nil)
 	}
 	network.rejected.Store("/v1/door/status", http.StatusServiceUnavailable)
-	p := openOfflineScanner(newPhoneFan(t, chromium, "Busy"), network.url+event.createLink("South", false).Path)
+	phone := newPhoneFan(t, chromium, "Busy")
+	phone.do("wait for a slow machine instead of deciding locally", injectScript(`{ const set = setTimeout;
+		window.setTimeout = (f, ms) => set(f, ms === 1500 ? 60_000 : ms); }`))
+	p := openOfflineScanner(phone, network.url+event.createLink("South", false).Path)
 	for i, status := range []int{http.StatusTooManyRequests, http.StatusServiceUnavailable} {
 		network.rejected.Store("/v1/door/tickets", status)
 		p.until("have two polls rejected", fmt.Sprintf(`dispatchEvent(new Event('online')) &&

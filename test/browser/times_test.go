@@ -75,7 +75,7 @@ func TestCounterSellsAfterOnlineSale(t *testing.T) {
 	ada.until("enter a past deadline", `document.querySelector('dialog [name=refunds_until]').value = '2020-01-01T20:00',
 		true`)
 	ada.press("Move the event")
-	ada.expectText("dialog .alarm", "refunds_until is in the past")
+	ada.expectText("dialog .alarm", "“Refunds until” is in the past")
 	ada.press("Move the event")
 	ada.expectText(".title", "Jul 31, 2033")
 	ada.press("Events", "New event")

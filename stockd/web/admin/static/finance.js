@@ -37,7 +37,7 @@ function draw(overview) {
   // An organiser sees their own figures: the checks are of all events together.
   $('verdict').textContent = !checks.length ? '' : broken ? `${broken} ${broken === 1 ? 'mismatch' : 'mismatches'}: see below.` : `${checks.length} checks, nothing open. For a full check run stockd reconcile.`;
   $('verdict').className = broken ? 'error' : 'good';
-  const optional = [...breaks, 'till', 'owed', 'banked'];
+  const optional = [...breaks, 'external', 'till', 'owed', 'banked'];
   $('tables').replaceChildren(...overview.tables.filter((t) => t.rows.length || !optional.includes(t.id)).map(table));
   charts(overview);
 }

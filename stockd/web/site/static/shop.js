@@ -100,7 +100,11 @@ shop.gone = async (conflicts) => {
 /** Shows the current prices. Those of the hold come last, because a cache may have supplied the event. */
 async function refreshPrices(hold) {
   const about = await get(`/v1/events/${event}`).catch(() => null);
-  shop.house.reprice([...about?.body.prices ?? [], ...hold.items.map((item) => ({...item, ...item.price}))]);
+  showPrices([...about?.body.prices ?? [], ...hold.items.map((item) => ({...item, ...item.price}))]);
+}
+
+function showPrices(prices) {
+  shop.house.reprice(prices);
   shop.chips.refresh();
   shop.choice.pricesChanged();
   shop.redraw();
@@ -214,7 +218,7 @@ function reloadEventIn(delay) {
     const about = await get(`/v1/events/${event}?again`).catch(() => null);
     if (!about) return reloadEventIn(eventRetry * (1 + Math.random()));
     showEvent({...about.body, state: shop.availability.state ?? about.body.state});
-    return shop.choice.draw();
+    return showPrices(about.body.prices);
   }, delay);
 }
 
