@@ -149,28 +149,6 @@ func TestSiteCommandHeaders(t *testing.T) {
 	}
 }
 
-func TestGate(t *testing.T) {
-	t.Parallel()
-	for path, needs := range map[string]bool{
-		"/v1/events/arena/holds": true, "/v1//events/arena/./holds/": true,
-		"/V1/events/arena/Holds": true,
-		"/v1/webhooks/sandbox":   false, "/v1/orders/ord_1/payments": false, "/v1/holds/hold_1/order": false,
-		"/v1/events/arena/checkins": false,
-	} {
-		r := httptest.NewRequest("POST", path, nil)
-		if got := needsPass(r); got != needs {
-			t.Errorf("POST %s: %v", path, got)
-		}
-		r.Header.Set("Authorization", "Bearer key")
-		if needsPass(r) {
-			t.Errorf("POST %s with an API key needs a pass", path)
-		}
-		if needsPass(httptest.NewRequest("GET", path, nil)) {
-			t.Errorf("GET %s needs a pass", path)
-		}
-	}
-}
-
 func TestStockCounts(t *testing.T) {
 	e := newEdge(t)
 	var requests atomic.Int64

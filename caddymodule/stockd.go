@@ -3,9 +3,7 @@ package caddymodule
 import (
 	"encoding/json"
 	"net/http"
-	"path"
 	"slices"
-	"strings"
 
 	"github.com/caddyserver/caddy/v2"
 	"github.com/caddyserver/caddy/v2/caddyconfig"
@@ -49,7 +47,7 @@ func (g *Gate) ServeHTTP(w http.ResponseWriter, r *http.Request, next caddyhttp.
 		r.Header.Set("X-Wr-Pass", text)
 	}
 	name, _ := caddyhttp.GetVar(r.Context(), roomVar).(string)
-	if g.Open || name == "" || !needsPass(r) {
+	if g.Open || name == "" || request.HoldEvent(r) == "" {
 		return next.ServeHTTP(w, r)
 	}
 	if _, unenforced := caddyhttp.GetVar(r.Context(), modeVar).(string); unenforced {
@@ -70,20 +68,10 @@ func (g *Gate) ServeHTTP(w http.ResponseWriter, r *http.Request, next caddyhttp.
 // verified that pass, so it is forwarded only to stockd, which does.
 const forwardedPassVar = "stockd.forwarded_pass"
 
-// needsPass reports whether r is POST /v1/events/{event}/holds without an API key.
-func needsPass(r *http.Request) bool {
-	if r.Method != http.MethodPost || request.HasAPIKey(r) {
-		return false
-	}
-	// Clean the path as stockd's router does, so that extra slashes and dots cannot evade the check.
-	parts := strings.Split(strings.Trim(path.Clean("/"+strings.ToLower(r.URL.Path)), "/"), "/")
-	return len(parts) == 4 && parts[0] == "v1" && parts[1] == "events" && parts[3] == "holds"
-}
-
 // excludesHold reports whether r requests a hold for an event that is known to be outside the room.
 func (h *Handler) excludesHold(r *http.Request) bool {
-	event := path.Base(path.Dir(path.Clean(strings.ToLower(r.URL.Path))))
-	return needsPass(r) && h.events.Excludes(h.keeper.Events(), event)
+	event := request.HoldEvent(r)
+	return event != "" && h.events.Excludes(h.keeper.Events(), event)
 }
 
 var _ caddyhttp.MiddlewareHandler = (*Gate)(nil)
