@@ -58,7 +58,9 @@ func TestHoldCarriesThePassOfItsEventsRoom(t *testing.T) {
 		"waiting_room other {\nprotect /other/*\nrate 200\nevent club\nevent_path /other/*\n}\n"+
 		"stockd /v1/* "+startEchoNode(t, new(atomic.Int64))+" {\nkey "+e.write("api.key", "secret")+"\n}\nrespond ok\n}")
 	f := e.fan()
-	roomOf := func(event string) string { return f.do("POST", "/v1/events/"+event+"/holds", "{}").Header.Get("Echo-Room") }
+	roomOf := func(event string) string {
+		return f.do("POST", "/v1/events/"+event+"/holds", "{}").Header.Get("Echo-Room")
+	}
 	f.enter()
 	f.do("POST", "/.wr/v1/other/join", "{}")
 	e.until("the fan is inside both rooms", func() bool {
