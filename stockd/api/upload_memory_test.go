@@ -223,7 +223,7 @@ func TestUploadsUnderMemoryCap(t *testing.T) {
 		if err := syscall.Setrlimit(syscall.RLIMIT_DATA, &syscall.Rlimit{Cur: memoryCap, Max: memoryCap}); err != nil {
 			t.Fatal(err)
 		}
-		w := newWorld(t)
+		w := newUncheckedWorld(t)
 		for _, c := range uploadCases() {
 			fmt.Println(c.name)
 			file, err := os.ReadFile(filepath.Join(directory, c.name))

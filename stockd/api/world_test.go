@@ -140,6 +140,14 @@ func tier(category, typ int16, face, fee int64) node.Tier {
 
 func newWorld(t testing.TB) *world {
 	t.Helper()
+	w := newUncheckedWorld(t)
+	w.handler = withContractCheck(t, w.handler)
+	return w
+}
+
+// newUncheckedWorld is like newWorld without the OpenAPI validator, which takes tens of megabytes.
+func newUncheckedWorld(t testing.TB) *world {
+	t.Helper()
 	text, err := pass.NewKeysFile()
 	if err != nil {
 		t.Fatal(err)
@@ -162,7 +170,7 @@ func newWorld(t testing.TB) *world {
 		Status: func(context.Context, string) (any, error) { return map[string]any{"node": "stub"}, nil },
 	})
 	w.server.finance.Reports = stubReports
-	w.handler = withContractCheck(t, w.server.handler())
+	w.handler = w.server.handler()
 	c, _, err := chart.Parse(chartText())
 	if err != nil {
 		t.Fatal(err)
