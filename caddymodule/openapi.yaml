@@ -167,7 +167,7 @@ paths:
           description: The signed document.
           headers:
             Wr-Frontier-Key: {description: 'The Ed25519 key that verifies the signature, in base64.', schema: {type: string}}
-            Wr-Event: {description: 'The event''s `slug`, `state` (open, soldout, closed, cancelled or unknown), and `left` and `held` tickets, as JSON. Set if the room has `event_path`, or its only event is cancelled. Responses with a place have it too.', schema: {type: string}}
+            Wr-Event: {description: 'The event''s `slug`, `state` (open, soldout, closed, cancelled or unknown), and `left` and `held` tickets, as JSON. Set if the room has `event_path`. Responses with a place have it too.', schema: {type: string}}
             Wr-Local-Passthrough: {description: Set while this edge lets all requests through., schema: {type: string, enum: ['true']}}
           content: {application/json: {schema: {$ref: '#/components/schemas/Frontier'}}}
         '304': {$ref: '#/components/responses/NotModified'}
