@@ -36,7 +36,8 @@ func (f *fan) checkWithAxe(what string) {
 	// axe needs JavaScript. Enabling it now does not run the scripts that the page skipped while loading.
 	f.do("let axe run", command(emulation.SetScriptExecutionDisabled, emulation.SetScriptExecutionDisabledParams{}))
 	found := eval[[]string](f, fmt.Sprintf(`(async () => { %s
-		let {violations} = await axe.run(document, {%s runOnly: ['wcag2a', 'wcag2aa', 'wcag21a', 'wcag21aa', 'wcag22aa', 'best-practice'], resultTypes: ['violations']});
+		let {violations} = await axe.run(document, {%s resultTypes: ['violations'],
+			runOnly: ['wcag2a', 'wcag2aa', 'wcag21a', 'wcag21aa', 'wcag22aa', 'best-practice']});
 		// A control that is scrolled halfway under the shop's bar is not too small. TestSummaryBar checks the overlap.
 		const bar = document.querySelector('.shop #bar');
 		if (bar && violations.some((v) => v.id === 'target-size')) {
@@ -46,7 +47,8 @@ func (f *fan) checkWithAxe(what string) {
 			bar.style.removeProperty('position');
 		}
 		delete window.axe;
-		return violations.flatMap((v) => v.nodes.map((n) => v.id + ': ' + n.html + ' ' + n.failureSummary)); })()`, script, rules))
+		return violations.flatMap((v) => v.nodes.map((n) => v.id + ': ' + n.html + ' ' + n.failureSummary));
+	})()`, script, rules))
 	if f.scriptless {
 		f.do("go on without scripts", withoutJavaScript())
 	}

@@ -63,8 +63,8 @@ func (f *fan) requestLostTickets(demo demoInfo) {
 	f.do("look for the tickets", chromedp.Navigate(demo.Site+"/tickets"), visible("#lost-event"),
 		typeText("#lost-email", "ada@example.org"))
 	f.auditShopPage("lost tickets of any event")
-	id := eval[string](f, `((select) => select.value = [...select.options].find((o) => o.text.includes('Yard jazz')).value)(
-		document.getElementById('lost-event'))`)
+	id := eval[string](f, `((select) => select.value =
+		[...select.options].find((o) => o.text.includes('Yard jazz')).value)(document.getElementById('lost-event'))`)
 	f.do("send", click("#lost-send"))
 	f.expectText("#lost-says", "If ada@example.org has tickets")
 	f.until("have named the chosen event",

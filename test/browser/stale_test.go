@@ -38,7 +38,10 @@ func testSaleIsExtended(t *testing.T, demo demoInfo, f *fan) {
 	shop := startClubShop(t, demo, "extended", map[string]any{"sales_until": until(time.Hour)})
 	f.do("record long timers", injectScript(`{ const set = setTimeout, now = Date.now, timers = [];
 		window.setTimeout = (f, ms) => { if (ms > 3e6) timers.push(f); return set(f, ms); };
-		window.passAnHour = () => { Date.now = () => now() + 3.6e6; return Promise.all(timers.splice(0).map((f) => f())); } }`))
+		window.passAnHour = () => {
+			Date.now = () => now() + 3.6e6;
+			return Promise.all(timers.splice(0).map((f) => f()));
+		}; }`))
 	f.openMap(shop)
 	shop.callAsOperator(t, "PATCH", "/v1/events/extended", `{"sales_until":"`+until(72*time.Hour)+`"}`, "*")
 	eval[any](f, `passAnHour()`)
