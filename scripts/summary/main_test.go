@@ -2,6 +2,8 @@ package main
 
 import (
 	"bytes"
+	"fmt"
+	"io"
 	"strings"
 	"testing"
 )
@@ -17,12 +19,13 @@ func TestSummary(t *testing.T) {
 		"a skip fails":   {pass + "\n" + `{"Action":"skip","Package":"p","Test":"B"}`, "1 passed, 0 failed, 1 skipped", 1},
 		"a failure":      {pass + "\n" + `{"Action":"fail","Package":"p","Test":"B"}`, "1 passed, 1 failed, 0 skipped", 1},
 		"a broken build": {pass + "\n" + `{"Action":"build-fail","ImportPath":"q"}`, "1 passed, 1 failed, 0 skipped", 1},
+		"a crash":        {pass + "\n" + `{"Action":"fail","Package":"q"}`, "1 passed, 0 failed, 0 skipped", 1},
 		"no tests":       {`{"Action":"skip","Package":"p"}`, "0 passed, 0 failed, 0 skipped", 1},
 		"nothing at all": {``, "0 passed, 0 failed, 0 skipped", 1},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			sum, err := read(strings.NewReader(c.in), false)
+			sum, err := read(strings.NewReader(c.in), io.Discard, false)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -42,7 +45,7 @@ func TestAllowSkips(t *testing.T) {
 	t.Parallel()
 	skip := `{"Action":"skip","Package":"p","Test":"A"}` + "\n"
 	for in, want := range map[string]int{skip: 0, skip + `{"Action":"fail","Package":"p","Test":"B"}`: 1, "": 1} {
-		sum, err := read(strings.NewReader(in), true)
+		sum, err := read(strings.NewReader(in), io.Discard, true)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -50,5 +53,24 @@ func TestAllowSkips(t *testing.T) {
 		if status := sum.print(&out); status != want || strings.Contains(out.String(), "SKIPPED") {
 			t.Errorf("%s: status %d, want %d:\n%s", in, status, want, &out)
 		}
+	}
+}
+
+func TestSlowestTests(t *testing.T) {
+	t.Parallel()
+	in := `{"Action":"pass","Package":"p","Test":"Parent/parallel","Elapsed":99}` + "\n" +
+		`{"Action":"pass","Package":"p","Test":"Parent","Elapsed":0}` + "\n"
+	for i := range 30 {
+		in += fmt.Sprintf(`{"Action":"pass","Package":"q","Test":"T%d","Elapsed":%d}`+"\n", i, i)
+	}
+	sum, err := read(strings.NewReader(in), io.Discard, false)
+	if err != nil {
+		t.Fatal(err)
+	}
+	var out strings.Builder
+	sum.printSlowest(&out)
+	lines := strings.Split(strings.TrimSpace(out.String()), "\n")[1:]
+	if len(lines) != 20 || lines[0] != "   99.0s p Parent" || lines[19] != "   11.0s q T11" {
+		t.Errorf("want the 20 slowest tests, slowest first:\n%s", &out)
 	}
 }
