@@ -22,7 +22,10 @@ type Database struct {
 	DSN    string
 }
 
-var shared struct {
+// Shared is a server that the tests of a process share. It starts on first use, and stops with the process.
+type Shared struct {
+	Options Options
+
 	once     sync.Once
 	server   *Server
 	err      error
@@ -36,14 +39,21 @@ type template struct {
 	err  error
 }
 
-// Test creates a database for one test, on a server that the package's tests share and that stops with the process. The
-// database is cloned from a template. The prepare function fills the template once per key, and receives its connection
-// string.
+var withoutFsync = Shared{Options: Options{MaxConnections: 300}}
+
+// Test calls [Shared.Database] on a server without fsync.
 func Test(t TB, key string, prepare func(ctx context.Context, dsn string) error) *Database {
+	t.Helper()
+	return withoutFsync.Database(t, key, prepare)
+}
+
+// Database creates a database for one test, by cloning a template. The prepare function fills the template once per
+// key, and receives its connection string.
+func (shared *Shared) Database(t TB, key string, prepare func(ctx context.Context, dsn string) error) *Database {
 	t.Helper()
 	ctx := context.Background()
 	shared.once.Do(func() {
-		if shared.server, shared.err = Start(ctx, Options{MaxConnections: 300}); shared.err != nil {
+		if shared.server, shared.err = Start(ctx, shared.Options); shared.err != nil {
 			return
 		}
 		removeAtExit(shared.server)
@@ -100,7 +110,7 @@ func (s *Server) cloneStrategy(ctx context.Context) (string, error) {
 
 // watchdogScript waits for a process to exit, waits up to ten seconds for the server to stop, and removes its
 // directory.
-const watchdogScript = `while kill -0 "$0" 2>/dev/null; do sleep 0.2; done
+const watchdogScript = `while kill -0 "$0" 2>/dev/null; do sleep 1; done
 i=0; while [ -e "$1/data/postmaster.pid" ] && [ $i -lt 100 ]; do sleep 0.1; i=$((i+1)); done
 rm -rf "$1"`
 

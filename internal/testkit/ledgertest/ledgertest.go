@@ -14,18 +14,29 @@ import (
 // server has fsync off, so open the ledger with AllowNoFsync.
 func Database(t testing.TB) *pgdev.Database {
 	t.Helper()
-	return testkit.Database(t, "migrated", func(ctx context.Context, dsn string) error {
-		_, err := ledger.Migrate(ctx, dsn)
-		return err
-	})
+	return testkit.Database(t, "migrated", migrate)
 }
 
-// StartServer starts a server with fsync on for this test alone, as the stockd program requires. The ledger is in the
-// database "postgres".
+func migrate(ctx context.Context, dsn string) error {
+	_, err := ledger.Migrate(ctx, dsn)
+	return err
+}
+
+var durable = pgdev.Shared{Options: pgdev.Options{Durable: true, MaxConnections: 600}}
+
+// Durable is like Database, on a shared server with fsync on, as the stockd program requires.
+func Durable(t testing.TB) *pgdev.Database {
+	t.Helper()
+	testkit.NeedPostgres(t)
+	return durable.Database(t, "migrated", migrate)
+}
+
+// StartServer starts a server with fsync on for this test alone, and migrates its database "postgres". That is slow, so
+// use it only to stop, reconfigure or measure the server.
 func StartServer(t testing.TB) *pgdev.Server {
 	t.Helper()
 	server := testkit.StartPostgres(t, pgdev.Options{Durable: true})
-	if _, err := ledger.Migrate(t.Context(), server.DSN("postgres")); err != nil {
+	if err := migrate(t.Context(), server.DSN("postgres")); err != nil {
 		t.Fatal(err)
 	}
 	return server
