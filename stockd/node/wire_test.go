@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"ticketrush/client"
+	"ticketrush/internal/admission"
 	"ticketrush/room"
 	"ticketrush/room/host"
 )
@@ -30,6 +31,9 @@ var wireDocs = map[string]any{
 	"room_place":  room.Place{},
 	"room_change": host.Change{}, "room_problem": client.RoomProblem{}, "room_edge": client.RoomEdge{},
 	"room_passes": client.RoomPasses{}, "room_ended": client.RoomEnded{},
+	"marks": marksDoc{}, "scan": admission.Scan{},
+	"room_entry": room.Entry{}, "room_entered": room.Entered{}, "room_refresh": room.Refresh{}, "room_grant": room.Grant{},
+	"room_released": room.Released{},
 }
 
 // fill sets every exported field to a non-zero value.
@@ -48,6 +52,12 @@ func fill(v reflect.Value, n *int) {
 	case reflect.Slice:
 		v.Set(reflect.MakeSlice(v.Type(), 1, 1))
 		fill(v.Index(0), n)
+	case reflect.Map:
+		key, value := reflect.New(v.Type().Key()).Elem(), reflect.New(v.Type().Elem()).Elem()
+		fill(key, n)
+		fill(value, n)
+		v.Set(reflect.MakeMap(v.Type()))
+		v.SetMapIndex(key, value)
 	case reflect.Array:
 		for i := range v.Len() {
 			fill(v.Index(i), n)
