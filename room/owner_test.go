@@ -432,19 +432,6 @@ func TestNewEditionResetsQueue(t *testing.T) {
 	}
 }
 
-func BenchmarkJoinAndLook(b *testing.B) {
-	r := newTestRoom(b, Settings{})
-	now := start
-	n := 0
-	b.ReportAllocs()
-	for b.Loop() {
-		n++
-		now = now.Add(time.Millisecond)
-		rank, _ := r.edge.Join(now, tid(n), ClassArrival)
-		r.edge.Look(now, rank)
-	}
-}
-
 func TestRoomMatchesModel(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(rt *rapid.T) { rt.Repeat(newRoomModel(rt).actions()) })

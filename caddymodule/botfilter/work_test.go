@@ -171,9 +171,3 @@ func TestWorkIsSolvableWithinCost(t *testing.T) {
 		}
 	}
 }
-
-func BenchmarkNewWork(b *testing.B) {
-	for range b.N {
-		first.work(opening)
-	}
-}

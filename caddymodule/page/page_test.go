@@ -277,17 +277,6 @@ func TestOverrideDirectory(t *testing.T) {
 	}
 }
 
-func BenchmarkRender(b *testing.B) {
-	p := newPage(b)
-	d := queued()
-	b.ReportAllocs()
-	for b.Loop() {
-		if err := p.Render(io.Discard, d); err != nil {
-			b.Fatal(err)
-		}
-	}
-}
-
 // An unknown wait must not be displayed as a short one.
 func TestUnknownWaitIsShownWhenRoomIsFull(t *testing.T) {
 	t.Parallel()

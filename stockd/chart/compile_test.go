@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"testing"
 
-	"ticketrush/charts"
-
 	"pgregory.net/rapid"
+
+	"ticketrush/charts"
 )
 
 // drawChart generates a random chart with sections of varying size.
@@ -94,16 +94,4 @@ func TestArenaCompiles(t *testing.T) {
 		t.Errorf("the best segment is %s of categories %b", best.Name, best.Categories)
 	}
 	t.Logf("%d segments, the best is %s with a score of %.3f", len(compiled.Segments), best.Name, best.Score)
-}
-
-func BenchmarkParseAndCompileArena(b *testing.B) {
-	for b.Loop() {
-		c, _, err := Parse(charts.Arena)
-		if err != nil {
-			b.Fatal(err)
-		}
-		if _, err := c.Compile(); err != nil {
-			b.Fatal(err)
-		}
-	}
 }

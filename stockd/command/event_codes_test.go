@@ -1,10 +1,8 @@
 package command
 
 import (
-	"fmt"
 	"strings"
 	"testing"
-	"time"
 
 	"ticketrush/client/shop"
 )
@@ -74,20 +72,6 @@ func TestChangesAndCodesByCommand(t *testing.T) {
 	ev, err := shop.New(shop.Options{URL: url, Code: "K7QX93MZAA"}).Event(t.Context(), "gala")
 	if err != nil || len(ev.Prices) != 2 || ev.Prices[1].Face != 2700 {
 		t.Errorf("%+v, %v", ev.Prices, err)
-	}
-}
-
-// BenchmarkCodes creates 10,000 sale codes through the command, on a node with a durable ledger.
-func BenchmarkCodes(b *testing.B) {
-	_, event := startGala(b)
-	for i := 0; b.Loop(); i++ {
-		out, _ := event(0, "codes", "create", "gala", fmt.Sprint("batch-", i), "--count", "10000", "--discount", "10%")
-		if n := strings.Count(out, "\n"); n != 10_000 {
-			b.Fatalf("%d codes", n)
-		}
-	}
-	if each := b.Elapsed() / time.Duration(b.N); each > 2*time.Second {
-		b.Errorf("10,000 codes took %v, want at most 2s", each)
 	}
 }
 

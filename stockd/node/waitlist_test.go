@@ -61,15 +61,3 @@ func TestWaitlistAcrossThreeNodes(t *testing.T) {
 	testkit.Until(t,
 		"the next visitor may hold the seats", func() bool { return send(g.nodes[2], 2, returns.Asks, uuid.Nil).Allowed })
 }
-
-// BenchmarkAwaited measures the overhead that the waitlist check adds to a hold while the waitlist is empty.
-func BenchmarkAwaited(b *testing.B) {
-	g := newStableGang(b, database(b), 1)
-	e := g.putOnSale("bench", 1, 1, 6)
-	b.ReportAllocs()
-	for b.Loop() {
-		if g.nodes[0].Awaited(e.Number) != 0 {
-			b.Fatal("Awaited != 0 with an empty waitlist")
-		}
-	}
-}

@@ -58,10 +58,3 @@ func TestProposeIgnoresMemberOrder(t *testing.T) {
 		}
 	}
 }
-
-func BenchmarkPropose(b *testing.B) {
-	members := nodeNames(10)
-	for b.Loop() {
-		Propose(members)
-	}
-}

@@ -120,19 +120,3 @@ func TestImagesAreEmbeddedOnce(t *testing.T) {
 		t.Errorf("the code decodes to %q", got)
 	}
 }
-
-// BenchmarkBrandedPDF renders orders with images that are near their size limits.
-func BenchmarkBrandedPDF(b *testing.B) {
-	for _, n := range []int{2, 50} {
-		doc := brandedTickets(b, n)
-		b.Run(fmt.Sprint(n, "tickets"), func(b *testing.B) {
-			for b.Loop() {
-				document, err := doc.PDF(made)
-				if err != nil {
-					b.Fatal(err)
-				}
-				b.ReportMetric(float64(len(document)), "bytes")
-			}
-		})
-	}
-}

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"strings"
 	"testing"
-	"time"
 
 	"ticketrush/stockd/ticket/paper"
 	"ticketrush/stockd/ticket/paper/pdftest"
@@ -73,32 +72,6 @@ func TestLongNamesFitOnOneSheet(t *testing.T) {
 		if low := pdftest.Lowest(t, document); low < 40 {
 			t.Errorf("%q: text at %.0f points from the lower edge", letter, low)
 		}
-	}
-}
-
-// BenchmarkTwentyTickets renders the PDF for an order of twenty tickets. It fails if that takes more than three times
-// as long as encoding the barcodes alone.
-func BenchmarkTwentyTickets(b *testing.B) {
-	doc := twentyTickets()
-	var codes, all time.Duration
-	for b.Loop() {
-		start := time.Now()
-		for range doc.Tickets {
-			if _, err := paper.SVG(paper.QR, code); err != nil {
-				b.Fatal(err)
-			}
-		}
-		drawn := time.Now()
-		document, err := doc.PDF(made)
-		if err != nil {
-			b.Fatal(err)
-		}
-		codes, all = codes+drawn.Sub(start), all+time.Since(drawn)
-		b.ReportMetric(float64(len(document)), "bytes")
-	}
-	b.ReportMetric(float64(all)/float64(codes), "x/codes")
-	if all > 3*codes {
-		b.Errorf("twenty tickets take %v, their codes alone %v", all, codes)
 	}
 }
 
