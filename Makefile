@@ -131,10 +131,11 @@ fuzz: postgres ## Run every fuzz target for FUZZTIME=30s; FUZZ="FuzzSync" select
 mutants: ## Inject bugs into the code and the simulated ledger, and check that the simulator detects each.
 	$(GO) run ./test/sim/cmd -mutants -seeds 2000
 
-chaos: postgres build ## Inject faults into a real cluster for SECONDS=60; CHAOS_FLAGS="-faults kill,pause" selects, PATRONI=1 adds Patroni.
+chaos: postgres build ## Inject each fault five times into a real cluster; CHAOS_FLAGS="-faults kill,pause" selects, PATRONI=1 adds Patroni.
 	$(if $(PATRONI),scripts/need-patroni.sh)
 	$(GO) build -o bin/chaos ./test/chaos/cmd
-	bin/chaos -seconds $(or $(SECONDS),60) $(if $(PATRONI),-patroni) $(CHAOS_FLAGS)
+	released=$$(scripts/released.sh stockd) && \
+		bin/chaos -before "$$released" -seconds $(or $(SECONDS),60) $(if $(PATRONI),-patroni) $(CHAOS_FLAGS)
 
 bots: postgres build ## Attack a local deployment with and without the bot filter; BOTS_FLAGS="-small -only ghosts" selects.
 	$(GO) build -o bin/bots ./test/bots/cmd

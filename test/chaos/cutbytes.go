@@ -24,11 +24,14 @@ func cutOffsets(edge int) (steps []int) {
 
 // cutBytes is a fault that resets the database connection in the middle of a flush, once at each offset from
 // cutOffsets. A reset in the request keeps the flush from reaching Postgres; a reset in the response hides a commit
-// from the node. The fault uses whichever batches the load produces.
+// from the node. The fault uses whichever batches the load produces. The repetitions share the offsets.
 func cutBytes(ctx context.Context, d *deployment) (time.Duration, error) {
 	for _, w := range []direction{toClient, toServer} {
 		for i, n := range cutOffsets(cutEdge) {
-			p := d.proxies[i%len(d.proxies)]
+			if i%d.repeat != d.round%d.repeat {
+				continue
+			}
+			p := d.proxies[i/d.repeat%len(d.proxies)]
 			timer := time.NewTimer(cutWait)
 			select {
 			case <-p.cutNext(w, n):
@@ -46,7 +49,7 @@ func cutBytes(ctx context.Context, d *deployment) (time.Duration, error) {
 			}
 		}
 	}
-	return 0, shop.Sleep(ctx, time.Second)
+	return 0, nil
 }
 
 // awaitFlushes waits, for at most cutWait, until a node has resent the interrupted batch and flushed new ones. A

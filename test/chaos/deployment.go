@@ -40,11 +40,12 @@ type deployment struct {
 	disk        *disk
 	before      [nodes]bool // which nodes run the previous version
 	namespaces  *namespaces
-	rooms       *testRooms // nil with the previous version, whose room API may differ
-
-	organiser *organiser // nil with the previous version, which may lack allocations
+	rooms       *testRooms // nil if commits are lost
+	organiser   *organiser // nil if commits are lost
 
 	needs   requirement
+	round   int    // number of completed repetitions of the faults
+	repeat  int    // Options.Repeat
 	stockd  string // the executable for operator commands
 	dir     string // working directory of operator commands
 	servers *servers
@@ -58,7 +59,7 @@ type deployment struct {
 
 // settings overrides the nodes' defaults. Nodes rebalance sooner, so that a node's join completes within a run, and
 // they wait less long for a payment whose webhook is lost.
-var settings = map[string]string{"balance_after": `"3s"`, "move_cooldown": `"5s"`, "hot_stay": `"1s"`,
+var settings = map[string]string{"balance_after": `"1s"`, "move_cooldown": `"1s"`, "hot_stay": `"1s"`,
 	"payment_deadline": strconv.Quote(paymentDeadline.String())}
 
 // paymentDeadline is how long a payment attempt may take before its order expires.
@@ -67,7 +68,7 @@ const paymentDeadline = 20 * time.Second
 // start starts a deployment and its simulated buyers.
 func start(ctx context.Context, o Options, needs requirement) (d *deployment, err error) {
 	d = &deployment{edge: newGaps(), nodes: newGaps(), history: newHistory(), tally: newTally(), pace: &rateLimiter{},
-		rates: map[bool]int{false: o.Rate, true: o.Gentle}, needs: needs, stockd: o.Stockd}
+		rates: map[bool]int{false: o.Rate, true: o.Gentle}, needs: needs, repeat: o.Repeat, stockd: o.Stockd}
 	d.pace.set(o.Rate)
 	defer func() {
 		if err != nil {
@@ -114,21 +115,16 @@ func start(ctx context.Context, o Options, needs requirement) (d *deployment, er
 		d.crowd.start(run)
 		return d, nil
 	}
-	if needs != needBefore {
-		config, err := d.demo.Client()
-		if err != nil {
-			return d, err
-		}
-		if d.rooms, err = openRooms(run, config, d.tally); err != nil {
-			return d, err
-		}
+	config, err := d.demo.Client()
+	if err != nil {
+		return d, err
+	}
+	if d.rooms, err = openRooms(run, config, d.tally); err != nil {
+		return d, err
 	}
 	d.crowd = newCrowd(endpoints, p, d.history, d.tally, o.Buyers, o.OpsMax)
 	d.crowd.start(run)
-	if needs != needBefore {
-		err = d.organise(run)
-	}
-	return d, err
+	return d, d.organise(run)
 }
 
 // migrateFrom creates the ledger with an older program and then migrates it, so that it keeps that version's format.
@@ -147,7 +143,7 @@ func migrateFrom(ctx context.Context, program, dsn string) error {
 // detected without it.
 func (d *deployment) nodeSettings(node int) map[string]string {
 	s := maps.Clone(settings)
-	if !d.before[node] && !d.needs.lossy() {
+	if !d.needs.lossy() {
 		s["state_file"] = strconv.Quote(filepath.Join(d.dir, fmt.Sprintf("node-%d.state", node+1)))
 	}
 	return s
@@ -301,16 +297,4 @@ func (d *deployment) dsn() string {
 		return d.servers.primary.DSN(database)
 	}
 	return d.demo.DSN()
-}
-
-// ready waits up to a minute for all nodes to report that they are ready.
-func (d *deployment) ready(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, time.Minute)
-	defer cancel()
-	for i := range d.demo.Nodes() {
-		if err := d.demo.WaitNode(ctx, i); err != nil {
-			return fmt.Errorf("node %d did not become ready: %w", i+1, err)
-		}
-	}
-	return nil
 }

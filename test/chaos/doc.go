@@ -3,7 +3,7 @@
 //	crowd ──► Caddy ──► node 1..3 ──► Postgres      faults: kill, pause, handover, restarts, cut connections,
 //	  └──────────────────┘  (also directly)          network partitions, a full disk, failovers
 //	  │
-//	  history ──► porcupine, seat by seat · reconcile · gap meters ──► a report; exit code 1 after a violation
+//	  history ──► porcupine, seat by seat · reconcile · gap meters ──► a report; exit code 1 after a violation or a miss
 //
 // Package demo starts the real programs: stockd, Caddy with the module, and Postgres. Clients (package client/shop)
 // follow the API's rules: they retry with the same Idempotency-Key, honour Retry-After, and fail over to another node.
@@ -12,6 +12,7 @@
 // are followed by the recovery runbook. After all faults, every ticket that a buyer received is scanned at a gate.
 //
 // All figures are measured at the clients. A segment's gap is the longest period in which it had requests in flight and
-// none succeeded. The history of each seat must be linearizable against a model in which the seat is free, held by one
-// hold, or sold through that hold.
+// none succeeded. A fault's outage is the median of its longest gaps over several repetitions, less the gap without a
+// fault. The history of each seat must be linearizable against a model in which the seat is free, held by one hold, or
+// sold through that hold.
 package chaos

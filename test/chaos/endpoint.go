@@ -61,12 +61,22 @@ func (b *tally) count(what string) int {
 // callTimeLimit is the duration after which a call counts as a failure of the run. The call is not cancelled.
 const callTimeLimit = 20 * time.Second
 
+// failuresMax limits how many failed attempts of a slow call are reported.
+const failuresMax = 20
+
 // call runs the given function with a new client that retries until it gets a final response or ctx is done. Unless the
 // segment is 0, the call is included in that segment's measurement of availability gaps.
 func (w *endpoint) call(ctx context.Context, segment int, call func(*shop.Client) error) error {
 	w.pace.wait(ctx)
 	o, last := w.options, shop.Answer{}
-	o.Retry, o.Seen = retryForever, func(a shop.Answer) { last = a; w.classify(a) }
+	var failures []string // of the attempts
+	o.Retry, o.Seen = retryForever, func(a shop.Answer) {
+		last = a
+		w.classify(a)
+		if a.Err != nil && len(failures) < failuresMax {
+			failures = append(failures, fmt.Sprintf("%d after %s", a.Status, millis(a.Took)))
+		}
+	}
 	if pass := w.pass.Load(); pass != nil {
 		o.Pass = *pass
 	}
@@ -81,7 +91,8 @@ func (w *endpoint) call(ctx context.Context, segment int, call func(*shop.Client
 		w.gaps.end(segment, err == nil, now)
 	}
 	if took := now.Sub(begin); took > callTimeLimit+w.outage && ctx.Err() == nil {
-		w.tally.failed("%s: %s %s took %v", w.name, last.Call.Method, last.Call.Path, took.Round(time.Millisecond))
+		w.tally.failed("%s: %s %s took %v in %d attempts, with the statuses %s", w.name, last.Call.Method,
+			last.Call.Path, took.Round(time.Millisecond), last.Try, strings.Join(failures, ", "))
 	}
 	return err
 }

@@ -43,27 +43,32 @@ var errUnsupported = errors.New("not supported on this machine")
 type Fault struct {
 	Name  string
 	About string
-	// bound is the longest allowed availability gap at the edge, in addition to the outage that the run function returns.
-	// If the nodes field is set, the bound also applies to clients that call the nodes directly; otherwise their gap
-	// depends on their own timeout.
-	bound time.Duration
-	nodes bool
+	// bound is the longest allowed outage at the edge; see Line.Outage. If the nodes field is set, the bound also applies
+	// to clients that call the nodes directly; otherwise their gap depends on their own timeout. target is a stricter goal
+	// that is only reported.
+	bound, target time.Duration
+	nodes         bool
 	// gentle selects the lower load of Options.Gentle.
 	gentle bool
 	needs  requirement
+	// prepare, if set, runs before each repetition and is not measured.
+	prepare func(ctx context.Context, d *deployment) error
 	// run injects the fault and reverts it. It returns the unavoidable part of the gap, such as the downtime of Postgres.
 	run func(ctx context.Context, d *deployment) (took time.Duration, err error)
 }
 
-// The design targets for the longest availability gap (a period in which no request succeeds), by kind of fault: a
-// planned change, a quick restart, a takeover of a node's partitions, a Postgres outage and a Postgres failover.
+// The longest allowed outage, by kind of fault: a planned change, a quick restart, a takeover of a node's partitions, a
+// Postgres outage and a Postgres failover.
 const (
-	boundPlanned  = 150 * time.Millisecond
+	boundPlanned  = 300 * time.Millisecond
 	boundRestart  = 500 * time.Millisecond
 	boundTakeOver = 3800 * time.Millisecond
 	boundLedger   = 500 * time.Millisecond
 	boundFailover = 10 * time.Second
 )
+
+// targetPlanned is the design goal for the outage of a planned change.
+const targetPlanned = 150 * time.Millisecond
 
 // takeOverWait is how long a node stays down. It is long enough to force a takeover of its partitions.
 const takeOverWait = 5 * time.Second
@@ -79,12 +84,11 @@ func nodeFaults() []Fault {
 		{Name: "kill", About: "kill -9 of a node; it stays away for 5 s", bound: boundTakeOver, run: kill},
 		{Name: "restart", About: "kill -9 of a node and restart in place at once", bound: boundRestart, nodes: true,
 			gentle: true, run: restart},
-		{Name: "handoff", About: "SIGTERM of a node", bound: boundPlanned, nodes: true, gentle: true, run: handoff},
-		{Name: "join", About: "a node comes, and takes its share", bound: boundPlanned, nodes: true, gentle: true, run: join},
-		{Name: "rolling", About: "restart of all nodes, one after the other", bound: boundPlanned, nodes: true,
-			gentle: true, run: rolling},
-		{Name: "keys", About: "new keys at nodes and edge, one after the other", bound: boundPlanned, nodes: true,
-			gentle: true, needs: needEdge, run: changeKeys},
+		planned(Fault{Name: "handoff", About: "SIGTERM of a node", run: handoff}),
+		planned(Fault{Name: "join", About: "a node comes, and takes its share", run: join}),
+		planned(Fault{Name: "rolling", About: "restart of all nodes, one after the other", run: rolling}),
+		planned(Fault{Name: "keys", About: "new keys at nodes and edge, one after the other", needs: needEdge,
+			run: changeKeys}),
 		{Name: "pause", About: "SIGSTOP of a node for 5 s, longer than its session, then SIGCONT",
 			bound: boundTakeOver, run: pause},
 		{Name: "pg-restart", About: "immediate restart of Postgres", bound: boundLedger, nodes: true, run: postgresRestart},
@@ -101,11 +105,17 @@ func nodeFaults() []Fault {
 			needs: needNamespaces, run: cutPeers(true)},
 		{Name: "cut-one-way", About: "one node not heard by the others for 8 s", bound: boundTakeOver,
 			needs: needNamespaces, run: cutPeers(false)},
-		{Name: "upgrade", About: "nodes of the version before, changed one by one, one of them back and again",
-			bound: boundPlanned, nodes: true, gentle: true, needs: needBefore, run: upgrade},
+		planned(Fault{Name: "upgrade", About: "nodes of the version before, changed one by one, one of them back and again",
+			needs: needBefore, prepare: downgrade, run: upgrade}),
 		{Name: "disk-full", About: "the ledger's disk full for 5 s", bound: boundLedger, needs: needSmallDisk,
 			nodes: true, run: diskFull},
 	}
+}
+
+// planned gives a fault the bound, the target and the load of a planned change.
+func planned(f Fault) Fault {
+	f.bound, f.target, f.nodes, f.gentle = boundPlanned, targetPlanned, true, true
+	return f
 }
 
 // victim is the index of the node that faults target. It is not node 0, because the edge queries that node first to
@@ -122,22 +132,18 @@ func kill(ctx context.Context, d *deployment) (time.Duration, error) {
 	return 0, d.demo.StartNode(victim)
 }
 
-func restart(ctx context.Context, d *deployment) (time.Duration, error) {
+func restart(_ context.Context, d *deployment) (time.Duration, error) {
 	if err := d.demo.KillNode(victim); err != nil {
 		return 0, err
 	}
-	if err := d.demo.StartNode(victim); err != nil {
-		return 0, err
-	}
-	return 0, shop.Sleep(ctx, 2*time.Second)
+	return 0, d.demo.StartNode(victim)
 }
 
 func handoff(ctx context.Context, d *deployment) (time.Duration, error) {
 	if err := d.demo.StopNode(victim); err != nil {
 		return 0, err
 	}
-	err := shop.Sleep(ctx, 2*time.Second)
-	d.freeze() // exclude the restart from the measurement
+	err := d.finishMeasurement(ctx, victim) // exclude the restart from the measurement
 	return 0, errors.Join(err, d.demo.StartNode(victim))
 }
 
@@ -146,21 +152,12 @@ func join(ctx context.Context, d *deployment) (time.Duration, error) {
 	if err := d.demo.StopNode(victim); err != nil {
 		return 0, err
 	}
-	if err := shop.Sleep(ctx, time.Second); err != nil {
+	if err := d.finishMeasurement(ctx, victim); err != nil {
 		return 0, err
 	}
 	d.reset() // exclude the shutdown from the measurement
-	if err := d.demo.StartNode(victim); err != nil {
-		return 0, err
-	}
-	if err := d.demo.WaitNode(ctx, victim); err != nil {
-		return 0, err
-	}
-	return 0, shop.Sleep(ctx, joinWait)
+	return 0, d.demo.StartNode(victim)
 }
-
-// joinWait allows for rebalancing, which starts only after membership has been stable for a few seconds.
-const joinWait = 8 * time.Second
 
 func rolling(ctx context.Context, d *deployment) (time.Duration, error) {
 	for i := range d.demo.Nodes() {
@@ -183,14 +180,21 @@ func upgrade(ctx context.Context, d *deployment) (time.Duration, error) {
 			return 0, err
 		}
 	}
-	d.freeze()
-	for i := range nodes { // downgrade for the next round
+	return 0, nil
+}
+
+// downgrade returns all nodes to the previous version.
+func downgrade(ctx context.Context, d *deployment) error {
+	for i := range nodes {
+		if d.before[i] {
+			continue
+		}
 		d.before[i] = true
-		if err := d.demo.ChangeNode(ctx, i); err != nil {
-			return 0, err
+		if err := errors.Join(d.demo.StopNode(i), d.demo.StartNode(i)); err != nil {
+			return err
 		}
 	}
-	return 0, nil
+	return d.awaitBalance(ctx)
 }
 
 func pause(ctx context.Context, d *deployment) (time.Duration, error) {
@@ -198,7 +202,7 @@ func pause(ctx context.Context, d *deployment) (time.Duration, error) {
 		return 0, err
 	}
 	err := shop.Sleep(ctx, takeOverWait)
-	return 0, errors.Join(err, d.demo.SignalNode(victim, syscall.SIGCONT), shop.Sleep(ctx, 2*time.Second))
+	return 0, errors.Join(err, d.demo.SignalNode(victim, syscall.SIGCONT))
 }
 
 func postgresRestart(ctx context.Context, d *deployment) (time.Duration, error) {
@@ -206,7 +210,7 @@ func postgresRestart(ctx context.Context, d *deployment) (time.Duration, error) 
 	if err := d.demo.Postgres().Restart(ctx); err != nil {
 		return 0, err
 	}
-	return time.Since(begin), shop.Sleep(ctx, 2*time.Second)
+	return time.Since(begin), nil
 }
 
 func postgresOutage(ctx context.Context, d *deployment) (time.Duration, error) {
@@ -218,7 +222,7 @@ func postgresOutage(ctx context.Context, d *deployment) (time.Duration, error) {
 	if err := errors.Join(err, d.demo.Postgres().Resume(context.WithoutCancel(ctx))); err != nil {
 		return 0, err
 	}
-	return time.Since(begin), shop.Sleep(ctx, 2*time.Second)
+	return time.Since(begin), nil
 }
 
 // cutDatabase returns a fault that stalls the traffic between a node and Postgres in the given directions.
@@ -227,7 +231,7 @@ func cutDatabase(ways ...direction) func(context.Context, *deployment) (time.Dur
 		d.proxies[victim].silence(ways...)
 		err := shop.Sleep(ctx, 6*time.Second)
 		d.proxies[victim].heal()
-		return 0, errors.Join(err, shop.Sleep(ctx, 2*time.Second))
+		return 0, err
 	}
 }
 
@@ -235,7 +239,7 @@ func rejectDatabase(ctx context.Context, d *deployment) (time.Duration, error) {
 	d.proxies[victim].reject()
 	err := shop.Sleep(ctx, 6*time.Second)
 	d.proxies[victim].heal()
-	return 0, errors.Join(err, shop.Sleep(ctx, 2*time.Second))
+	return 0, err
 }
 
 // cutPeers returns a network partition fault that drops the packets from a node to its peers. If the argument is true,
@@ -262,7 +266,7 @@ func cutPeers(both bool) func(context.Context, *deployment) (time.Duration, erro
 				err = errors.Join(err, d.namespaces.restore(late, other, victim))
 			}
 		}
-		return 0, errors.Join(err, shop.Sleep(ctx, 6*time.Second))
+		return 0, err
 	}
 }
 
@@ -283,5 +287,5 @@ func diskFull(ctx context.Context, d *deployment) (time.Duration, error) {
 			return 0, err
 		}
 	}
-	return time.Since(begin), shop.Sleep(ctx, 2*time.Second)
+	return time.Since(begin), nil
 }

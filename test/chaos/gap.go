@@ -86,3 +86,15 @@ func (g *gaps) longest(now time.Time) (worst gap) {
 	}
 	return worst
 }
+
+// openSince reports whether a gap that began before t is still open.
+func (g *gaps) openSince(t time.Time) bool {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	for _, a := range g.segments {
+		if a.inFlight > 0 && a.since.Before(t) {
+			return true
+		}
+	}
+	return false
+}

@@ -29,6 +29,9 @@ func TestGapMeasuresLongestWaitForSuccess(t *testing.T) {
 	g.begin(2, at(610))
 	g.end(2, false, at(620))
 	want(g, 650, 50, 2) // the gap is still open
+	if !g.openSince(at(601)) || g.openSince(at(600)) {
+		t.Error("the open gap did not begin at 600 ms")
+	}
 	g.end(2, true, at(660))
 	want(g, 900, 60, 2)
 	g.begin(3, at(900))

@@ -2,6 +2,7 @@ package chaos
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net/http"
 	"sync"
@@ -20,6 +21,7 @@ const matineeOneIn = 12
 type matinee struct {
 	next      atomic.Int64 // index of the next seat; each is requested once, to avoid contention
 	cancelled atomic.Bool  // cancellation was requested, so rejections are expected
+	sold      atomic.Bool  // an order was issued, so the cancellation has something to refund
 	called    sync.WaitGroup
 
 	mu     sync.Mutex // guards the fields below
@@ -62,7 +64,9 @@ func (b *buyer) visitMatinee(ctx context.Context) bool {
 		return true
 	}
 	if _, ok := b.press(ctx, p, "success"); ok {
-		b.awaitState(ctx, o, "issued", "refunding", "refunded", "expired", "cancelled")
+		if o, _ = b.awaitState(ctx, o, "issued", "refunding", "refunded", "expired", "cancelled"); o.State == "issued" {
+			m.sold.Store(true)
+		}
 	}
 	return true
 }
@@ -95,6 +99,14 @@ type cancellation struct {
 func (d *deployment) withCancellation(f Fault) Fault {
 	run := f.run
 	f.run = func(ctx context.Context, d *deployment) (time.Duration, error) {
+		if err := await(ctx, "a sale of the matinee", func(context.Context) error {
+			if !d.crowd.matinee.sold.Load() {
+				return errors.New("no order was issued")
+			}
+			return nil
+		}); err != nil {
+			return 0, err
+		}
 		d.cancelMatinee(ctx)
 		return run(ctx, d)
 	}

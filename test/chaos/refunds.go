@@ -59,6 +59,7 @@ func (m *refundLog) count(f func(*Refunds)) {
 func (c *crowd) recordReturn(h heldSeats, from time.Time) {
 	c.refunds.mu.Lock()
 	c.refunds.returns = append(c.refunds.returns, seatReturn{h, from})
+	c.refunds.Refunds.Seats += len(h.Items)
 	c.refunds.mu.Unlock()
 	c.markSold(h.labels(), false)
 }
@@ -77,7 +78,6 @@ func (c *crowd) flushReturns() {
 	now := time.Now()
 	for _, r := range c.refunds.returns {
 		c.history.add(r.h.labels(), op{verb: verbReturn, hold: r.h.uuid}, r.from, now)
-		c.refunds.Refunds.Seats += len(r.h.Items)
 	}
 	c.refunds.Refunds.Again = c.history.resales()
 }

@@ -33,21 +33,6 @@ type Report struct {
 	Wrong      []string       // violated guarantees
 }
 
-// Line is one row of the report: the measurements of one fault.
-type Line struct {
-	Fault, About string
-	Rate         float64       // operations per second before the fault
-	Calm         time.Duration // longest gap before the fault
-	Edge, Nodes  time.Duration // longest gap during the fault, at the edge and at the nodes
-	Took, Bound  time.Duration // unavoidable outage; longest allowed gap
-	LetIn        int           // visitors admitted during a key rotation
-	Closed       time.Duration // longest interval between those admissions
-	Failover     Failover
-	Errors       int
-	InBound      bool
-	Skipped      string // why the fault was skipped, if it was
-}
-
 // Failover is the result of a fault that replaces the Postgres primary.
 type Failover struct {
 	// Resumed is the time until a purchase had completed at every node. It is measured from when the new primary accepts
@@ -94,8 +79,8 @@ func (r *Rooms) add(s *stayLog, peak int) {
 	r.Most, r.Slots = max(r.Most, peak), s.slots
 }
 
-// OK reports whether all guarantees held and no client received an unexpected error. It ignores the availability gaps,
-// which depend on the machine.
+// OK reports whether all guarantees held and no client received an unexpected error. It ignores the outages, which
+// depend on the machine; see Misses.
 func (r *Report) OK() bool { return len(r.Wrong) == 0 && len(r.Errors) == 0 }
 
 // add adds a deployment's counts and errors to the report.
@@ -117,33 +102,46 @@ func (r *Report) add(d *deployment) {
 	r.Errors = append(r.Errors, d.tally.errors...)
 }
 
-// Write prints the report as text.
-func (r *Report) Write(w io.Writer) {
-	ms := func(d time.Duration) string { return fmt.Sprintf("%d ms", d.Milliseconds()) }
-	fmt.Fprintf(w, "\n%s\n\n%-18s %10s %10s %10s %7s %10s %8s  %-5s  %s\n", r.Machine,
-		"fault", "edge", "node", "calm", "x calm", "bound", "load", "in it", "what")
+// writeOutages prints the medians of each fault, and compares its outage with the bound and the target.
+func (r *Report) writeOutages(w io.Writer) {
+	fmt.Fprintf(w, "\n%s\nmedians in ms; the outage is the gap less its unavoidable part (down) and the calm gap\n\n",
+		r.Machine)
+	fmt.Fprintf(w, "%-18s %4s %7s %7s %7s %7s %7s %7s %8s  %s\n", "fault", "runs", "edge", "node", "down", "calm",
+		"outage", "bound", "load", "result")
+	var notes []string
 	for _, l := range r.Lines {
 		if l.Skipped != "" {
-			fmt.Fprintf(w, "%-18s not made: %s\n", l.Fault, l.Skipped)
+			fmt.Fprintf(w, "%-18s skipped: %s\n", l.Fault, l.Skipped)
 			continue
 		}
-		within := "yes"
-		if !l.InBound {
-			within = "no"
+		m, result := l.Median(), "met"
+		switch {
+		case l.miss() != "":
+			result = "MISSED"
+		case l.Target > 0 && l.Outage() > l.Target:
+			result += "; target " + millis(l.Target) + " missed"
+		case l.Target > 0:
+			result += "; target " + millis(l.Target) + " met"
 		}
-		times := float64(max(l.Edge, l.Nodes)) / float64(max(l.Calm, time.Millisecond))
-		fmt.Fprintf(w, "%-18s %10s %10s %10s %7.1f %10s %6.0f/s  %-5s  %s\n", l.Fault,
-			ms(l.Edge), ms(l.Nodes), ms(l.Calm), times, ms(l.Bound), l.Rate, within, l.About)
+		fmt.Fprintf(w, "%-18s %4d %7d %7d %7d %7d %7d %7d %6.0f/s  %s\n", l.Fault, len(l.Samples), m.Edge.Milliseconds(),
+			m.Nodes.Milliseconds(), m.Took.Milliseconds(), m.Calm.Milliseconds(), l.Outage().Milliseconds(),
+			l.Bound.Milliseconds(), m.Rate, result)
+		if m.LetIn > 0 {
+			notes = append(notes, fmt.Sprintf("%-18s %d visitors admitted at the edge meanwhile; none for at most %s",
+				l.Fault, m.LetIn, millis(m.Closed)))
+		}
+		if m.Failover != (Failover{}) {
+			notes = append(notes, fmt.Sprintf("%-18s %v", l.Fault, m.Failover))
+		}
 	}
-	for _, l := range r.Lines {
-		if l.LetIn > 0 {
-			fmt.Fprintf(w, "\n%-13s %d people let in at the edge's room meanwhile; at the longest nobody for %s\n",
-				l.Fault, l.LetIn, ms(l.Closed))
-		}
-		if l.Failover != (Failover{}) {
-			fmt.Fprintf(w, "\n%-18s %v\n", l.Fault, l.Failover)
-		}
+	if len(notes) > 0 {
+		fmt.Fprintf(w, "\n%s\n", strings.Join(notes, "\n"))
 	}
+}
+
+// Write prints the report as text. It ends with the missed bounds.
+func (r *Report) Write(w io.Writer) {
+	r.writeOutages(w)
 	fmt.Fprintf(w, "\noperations    %d in %v, %.0f/s\n", r.Operations, r.Load.Round(time.Second),
 		float64(r.Operations)/max(r.Load.Seconds(), 1))
 	fmt.Fprintf(w, "history       %d operations on %d seats; sold %d; held by late copies of refused requests %d\n",
@@ -181,6 +179,9 @@ func (r *Report) Write(w io.Writer) {
 		fmt.Fprintln(w, "every promise was kept")
 	} else {
 		fmt.Fprintln(w, "a promise was BROKEN, see above")
+	}
+	for _, miss := range r.Misses() {
+		fmt.Fprintf(w, "MISSED        %s\n", miss)
 	}
 }
 

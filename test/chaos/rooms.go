@@ -129,6 +129,13 @@ func (w *testRooms) finish(ctx context.Context, r *Report) {
 	for _, o := range w.all {
 		o.reportError(o.stays.check())
 		o.renewAll(ctx)
+	}
+	w.count(r)
+}
+
+// count adds the rooms' activity to the report.
+func (w *testRooms) count(r *Report) {
+	for _, o := range w.all {
 		peak, _ := o.stays.peak()
 		r.Rooms.add(o.stays, peak)
 	}

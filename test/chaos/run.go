@@ -28,8 +28,13 @@ type Options struct {
 	Patroni bool
 	// Faults lists the names of the faults to inject. Default: all.
 	Faults []string
+	// Repeat is the minimum number of repetitions of each fault that loses no commits. Default: 5.
+	Repeat int
 	// Seconds is the minimum duration of the load. The faults repeat until it has elapsed. Default: 60.
 	Seconds int
+	// Enough, if set, keeps the load running after the last fault until it returns true for a deployment's counts. With
+	// it, the amount of activity that is checked does not depend on the machine's speed.
+	Enough func(*Report) bool
 	// Buyers is the number of clients. Default: 96.
 	Buyers int
 	// Rate limits the operations per second. Gentle is a lower rate for faults whose availability gaps are short, because
@@ -44,6 +49,7 @@ type Options struct {
 }
 
 func (o Options) withDefaults() Options {
+	o.Repeat = cmp.Or(o.Repeat, 5)
 	o.Seconds = cmp.Or(o.Seconds, 60)
 	o.Buyers = cmp.Or(o.Buyers, 96)
 	o.Rate = cmp.Or(o.Rate, 4000)
@@ -98,8 +104,8 @@ func Run(ctx context.Context, o Options) (*Report, error) {
 	return r, nil
 }
 
-// runGroup starts a deployment for faults with the same requirement, injects them for at least the given time, and
-// verifies the guarantees.
+// runGroup starts a deployment for faults with the same requirement, repeats them for at least the given time, and
+// verifies the guarantees. A fault that loses commits runs once, because its recovery ends the deployment.
 func runGroup(ctx context.Context, o Options, r *Report, group []Fault, least time.Duration) (err error) {
 	d, err := start(ctx, o, group[0].needs)
 	if errors.Is(err, errUnsupported) {
@@ -120,12 +126,12 @@ func runGroup(ctx context.Context, o Options, r *Report, group []Fault, least ti
 		err = errors.Join(err, d.close())
 	}()
 	begin := time.Now()
-	for round := 0; round == 0 || time.Since(begin) < least && !d.needs.lossy(); round++ {
+	for ; d.round == 0 || !d.needs.lossy() && (d.round < o.Repeat || time.Since(begin) < least); d.round++ {
 		for i, f := range group {
-			if round == 0 && i == len(group)/2 && !d.needs.lossy() {
+			if d.round == 0 && i == len(group)/2 && !d.needs.lossy() {
 				f = d.withCancellation(f)
 			}
-			line, err := d.runFault(ctx, o.Out, f)
+			sample, err := d.runFault(ctx, o.Out, f)
 			if err != nil && !d.needs.lossy() && ctx.Err() == nil {
 				err = errors.Join(d.checkNotHalted(ctx), err) // a halt is the likely cause
 			}
@@ -138,14 +144,35 @@ func runGroup(ctx context.Context, o Options, r *Report, group []Fault, least ti
 			if err != nil {
 				return fmt.Errorf("%s: %w", f.Name, err)
 			}
-			r.Lines = append(r.Lines, line)
+			r.record(f, sample)
 		}
+	}
+	if err := d.awaitActivity(ctx, o.Enough); err != nil {
+		return err
 	}
 	r.Load += time.Since(begin)
 	if d.needs.lossy() {
 		return d.verifyRecovery(ctx, r)
 	}
 	return d.verify(ctx, o.Out, r)
+}
+
+// awaitActivity waits until enough accepts the deployment's counts so far. enough may be nil.
+func (d *deployment) awaitActivity(ctx context.Context, enough func(*Report) bool) error {
+	if enough == nil {
+		return nil
+	}
+	return await(ctx, "enough activity", func(context.Context) error {
+		var r Report
+		r.add(d)
+		if d.rooms != nil {
+			d.rooms.count(&r)
+		}
+		if !enough(&r) {
+			return fmt.Errorf("%d operations on %d seats; rooms %+v; refunds %+v", r.Checked, r.Seats, r.Rooms, r.Refunds)
+		}
+		return nil
+	})
 }
 
 // errViolated is wrapped by violations after which a deployment cannot continue.
@@ -160,84 +187,6 @@ func (d *deployment) abort(ctx context.Context, r *Report) {
 	defer cancel()
 	if err := d.checkTickets(ctx, r); err != nil {
 		r.Wrong = append(r.Wrong, "the tickets could not be checked: "+err.Error())
-	}
-}
-
-// baselineDuration is how long gaps and throughput are measured before each fault, for comparison.
-const baselineDuration = 2 * time.Second
-
-// reset starts a new measurement of availability gaps.
-func (d *deployment) reset() {
-	now := time.Now()
-	d.frozen = nil
-	d.edge.reset(now)
-	d.nodes.reset(now)
-}
-
-// measured holds the longest availability gaps seen by calls through the edge and by calls directly to the nodes.
-type measured struct{ edge, nodes gap }
-
-// freeze ends the measurement of availability gaps, unless it has already ended.
-func (d *deployment) freeze() {
-	if d.frozen != nil {
-		return
-	}
-	now := time.Now()
-	d.frozen = &measured{edge: d.edge.longest(now), nodes: d.nodes.longest(now)}
-}
-
-// runFault measures a baseline, injects one fault, and returns its measurements.
-func (d *deployment) runFault(ctx context.Context, out io.Writer, f Fault) (line Line, err error) {
-	if err := d.ready(ctx); err != nil {
-		return line, err
-	}
-	d.pace.set(d.rates[f.gentle])
-	if err := shop.Sleep(ctx, time.Second); err != nil {
-		return line, err
-	}
-	d.reset()
-	ops, since := d.crowd.ops.Load(), time.Now()
-	if err := shop.Sleep(ctx, baselineDuration); err != nil {
-		return line, err
-	}
-	line = Line{Fault: f.Name, About: f.About, Rate: float64(d.crowd.ops.Load()-ops) / time.Since(since).Seconds()}
-	d.freeze()
-	line.Calm = max(d.frozen.edge.length, d.frozen.nodes.length)
-	fmt.Fprintf(out, "· %s %s: %s (%.0f operations/s before it)\n", time.Now().UTC().Format("15:04:05.000"),
-		f.Name, f.About, line.Rate)
-	d.reset()
-	errorsBefore := d.tally.count("errors")
-	d.outcome = Failover{}
-	took, err := f.run(ctx, d)
-	if err == nil && !d.needs.lossy() {
-		err = d.checkNotHalted(ctx)
-	}
-	if err != nil {
-		return line, err
-	}
-	if err := d.ready(ctx); err != nil {
-		return line, err
-	}
-	d.freeze()
-	line.Edge, line.Nodes = d.frozen.edge.length, d.frozen.nodes.length
-	line.Took, line.Bound = took, f.bound+took
-	line.Errors = d.tally.count("errors") - errorsBefore
-	if d.admissions != nil {
-		line.LetIn, line.Closed = d.admissions.admitted, d.admissions.longest
-		fmt.Fprintf(out, "  %d people let in at the edge, nobody for %v\n", line.LetIn, line.Closed.Round(time.Millisecond))
-		d.admissions = nil
-	}
-	if line.Failover = d.outcome; line.Failover != (Failover{}) {
-		fmt.Fprintf(out, "  %v\n", line.Failover)
-	}
-	line.InBound = line.Edge <= line.Bound && (!f.nodes || line.Nodes <= line.Bound) && line.Failover.Resumed <= f.bound
-	fmt.Fprintf(out, "  gap %v at the edge, %v at a node; bound %v; %d errors\n", d.frozen.edge, d.frozen.nodes,
-		line.Bound.Round(time.Millisecond), line.Errors)
-	select {
-	case err := <-d.demo.Died():
-		return line, err
-	default:
-		return line, nil
 	}
 }
 

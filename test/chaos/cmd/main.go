@@ -1,5 +1,5 @@
 // Command cmd implements `make chaos`. It injects faults into a real deployment under load, and exits with status 0
-// only if all guarantees held.
+// only if all guarantees held and all outages were within their bounds.
 package main
 
 import (
@@ -32,6 +32,7 @@ func run(ctx context.Context) int {
 		"path of the Caddy built by ./xcaddy.sh; if empty, the Go client replaces the edge")
 	flag.StringVar(&o.Caddyfile, "caddyfile", "Caddyfile", "path of the edge's Caddyfile")
 	flag.BoolVar(&o.Patroni, "patroni", false, "include the Patroni faults; scripts/need-patroni.sh installs it")
+	flag.IntVar(&o.Repeat, "repeat", 5, "minimum repetitions of each fault; its outage is their median")
 	flag.IntVar(&o.Seconds, "seconds", 60, "minimum duration of the load; the faults repeat until then")
 	flag.IntVar(&o.Buyers, "buyers", 96, "number of concurrent buyers")
 	flag.IntVar(&o.Rate, "rate", 4000, "maximum operations per second")
@@ -45,6 +46,10 @@ func run(ctx context.Context) int {
 			fmt.Printf("%-18s %s\n", f.Name, f.About)
 		}
 		return 0
+	}
+	if o.Repeat < 1 {
+		fmt.Fprintln(os.Stderr, "chaos: -repeat must be at least 1")
+		return 2
 	}
 	if faults != "" {
 		o.Faults = strings.Split(faults, ",")
@@ -70,7 +75,7 @@ func run(ctx context.Context) int {
 		fmt.Fprintln(os.Stderr, "chaos:", err)
 		return 1
 	}
-	if !r.OK() {
+	if !r.OK() || len(r.Misses()) > 0 {
 		return 1
 	}
 	return 0
