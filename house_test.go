@@ -72,7 +72,8 @@ var allowed = map[string][]string{
 	"internal/roommetrics":  {"room"},
 	"ledger": {"ledger/db", "ledger/journal", "ledger/pgdev", "stockd/order/steps", "stockd/owner",
 		"stockd/stock", "internal/pgconn", "internal/witness", "ledger/internal/flushenc", "ledger/internal/bulk",
-		"internal/batch", "internal/admission"},
+		"internal/batch", "internal/admission", "ledger/internal/warmup"},
+	"ledger/internal/warmup":   {"ledger/db", "stockd/owner", "stockd/stock"},
 	"ledger/internal/flushenc": {"ledger/journal", "stockd/owner", "stockd/stock"},
 
 	"ledger/journal": {},

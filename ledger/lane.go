@@ -26,9 +26,10 @@ const (
 // Lane is a dedicated flush connection, with at most one batch in flight. It never reconnects. Except for Close, it is
 // not safe for concurrent use.
 type Lane struct {
-	ledger *DB
-	pool   *sql.DB // holds the lane's only connection
-	flush  *sql.Stmt
+	ledger  *DB
+	pool    *sql.DB // holds the lane's only connection
+	flush   *sql.Stmt
+	warmUps int // number of warm-up flushes sent
 }
 
 // OpenLane opens a flush connection.

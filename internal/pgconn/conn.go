@@ -37,6 +37,10 @@ type conn struct {
 	server Server
 	pid    int64
 
+	opened    time.Time
+	replaceAt time.Time // when a Warmer replaces the connection; zero until it has seen it
+	warm      bool      // whether a Warmer has warmed it
+
 	call call
 	tx   context.Context // of the open transaction
 	// closedStatements are deallocated by the next call, so that closing a pool needs no round trips.

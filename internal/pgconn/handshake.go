@@ -85,7 +85,7 @@ func (c *connector) handshake(d *dialer, host pq.Config) (*conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	conn := &conn{inner: opened.(driverConn), socket: d.socket}
+	conn := &conn{inner: opened.(driverConn), socket: d.socket, opened: time.Now()}
 	if err := c.describe(conn); err != nil {
 		return conn, err
 	}

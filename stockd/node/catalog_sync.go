@@ -48,7 +48,11 @@ func (n *Node) followCatalog() {
 
 // postSegments sends the node's state machine (owner.Core) the list of segments that it should keep in memory.
 func (n *Node) postSegments() {
-	n.post(owner.Segments{All: catalog.ActiveSegments(n.Catalog(), n.Now())})
+	active := catalog.ActiveSegments(n.Catalog(), n.Now())
+	if len(active) > 0 {
+		n.markStocked()
+	}
+	n.post(owner.Segments{All: active})
 }
 
 // eventByNumber looks up an event, and refreshes the catalog once if it is not found.

@@ -48,6 +48,9 @@ type Config struct {
 	Postgres string
 	// PostgresConnections is the size of the connection pool for requests. Default 24.
 	PostgresConnections int
+	// Warm makes the node open and warm its flush connections and a few pooled ones before it reports ready, and keep them
+	// warm, once there is stock to sell. Otherwise connections open on demand, and their first statements are slow.
+	Warm bool
 	// AllowNoFsync accepts a Postgres that may lose commits in a crash. For tests only.
 	AllowNoFsync bool
 	// AsynchronousLedger halts sales if a node's last commits cannot be checked after a failover.

@@ -2,11 +2,8 @@ package node
 
 import (
 	"context"
-	"errors"
-	"fmt"
 	"time"
 
-	"ticketrush/ledger"
 	"ticketrush/stockd/owner"
 	"ticketrush/stockd/stock"
 )
@@ -85,91 +82,19 @@ func (n *Node) release(e owner.Release) {
 	for _, p := range e.Parts {
 		out.Parts = append(out.Parts, owner.PartEpoch{Part: p.Part, Epoch: p.Epoch})
 	}
+	begin := time.Now()
 	if n.tenant != nil {
 		n.tenant.LetGo(ctx, out.Parts)
 	}
+	tenant := time.Since(begin)
 	if err := n.store.partitions.ReleaseParts(ctx, e.Session, e.Parts); err != nil {
 		n.log.Warn("hand-off failed", "partitions", len(e.Parts), "error", err)
 		out.Failed = true
+	} else {
+		n.log.Info("partitions released", "partitions", len(e.Parts), "rooms", tenant.Round(time.Millisecond),
+			"took", time.Since(begin).Round(time.Millisecond))
 	}
 	n.post(out)
-}
-
-// runLane flushes batches one at a time on a dedicated connection (a lane), which it reopens after a failure.
-func (n *Node) runLane(no int, jobs <-chan owner.SendFlush) {
-	var lane *ledger.Lane
-	defer func() {
-		if lane != nil {
-			lane.Close()
-		}
-	}()
-	for {
-		select {
-		case <-n.ctx.Done():
-			return
-		case job := <-jobs:
-			if lane == nil {
-				lane = n.openLane(no)
-			}
-			if lane == nil {
-				n.post(owner.FlushUnknown{Lane: no, Batch: job.Batch.ID})
-				continue
-			}
-			if in, broken := n.flush(lane, job); broken {
-				lane.Close()
-				lane = nil
-				n.post(in)
-			} else {
-				n.post(in)
-			}
-		}
-	}
-}
-
-func (n *Node) openLane(no int) *ledger.Lane {
-	ctx, cancel := context.WithTimeout(n.ctx, 3*time.Second)
-	defer cancel()
-	lane, err := n.store.partitions.OpenLane(ctx)
-	if err != nil {
-		n.log.Warn("cannot open a flush connection", "lane", no, "error", err)
-		return nil
-	}
-	return lane
-}
-
-// flush commits one batch and returns the outcome as an input for the core. The broken result means that the connection
-// must be replaced. On timeout, flush closes the connection instead of cancelling the statement, because a cancelled
-// commit may report success.
-func (n *Node) flush(lane *ledger.Lane, job owner.SendFlush) (in owner.Input, broken bool) {
-	begin := time.Now()
-	conns := n.store.server.Connections()
-	epoch := conns.State().Epoch
-	watchdog := time.AfterFunc(n.cfg.FlushGiveUp, func() { lane.Close() })
-	results, err := lane.Flush(job.Batch)
-	watchdog.Stop()
-	if mark, applied := ledger.MarkOf(job.Batch, results); applied && !n.marks.recordFlush(conns, epoch, job.Lane, mark) {
-		err = fmt.Errorf("%w: %w", ledger.ErrUnknown, errConnectionsReset)
-	}
-	n.metrics.flush.Observe(time.Since(begin).Seconds())
-	var violation *ledger.ConstraintError
-	switch {
-	case err == nil:
-		ops := 0
-		for _, w := range job.Batch.Works {
-			ops += len(w.Ops)
-		}
-		n.metrics.batch.Observe(float64(ops))
-		return owner.Flushed{Lane: job.Lane, Batch: job.Batch.ID, Results: results}, false
-	case errors.Is(err, ledger.ErrUnknown):
-		n.metrics.unknown.Inc()
-		n.log.Warn("the outcome of a flush is unknown; retrying", "lane", job.Lane, "batch",
-			job.Batch.ID, "error", err)
-		return owner.FlushUnknown{Lane: job.Lane, Batch: job.Batch.ID}, true
-	case errors.As(err, &violation):
-		return owner.FlushRefused{Lane: job.Lane, Batch: job.Batch.ID, Cause: err.Error()}, false
-	default: // the batch is malformed and was not sent
-		return owner.FlushRefused{Lane: job.Lane, Batch: job.Batch.ID, Cause: err.Error()}, false
-	}
 }
 
 func (n *Node) nudge(e owner.Nudge) {

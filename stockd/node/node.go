@@ -53,6 +53,8 @@ type Node struct {
 	admissions admission.Memory
 
 	catalogWake chan struct{} // requests a catalog refresh
+	stocked     chan struct{} // closed by markStocked, when the catalog first has segments to sell
+	markStocked func()
 
 	inbox        chan message
 	lanes        []chan owner.SendFlush
@@ -67,6 +69,7 @@ type Node struct {
 	tenant       Tenant       // optional; set before Start
 	stopping     atomic.Bool
 	halted       atomic.Bool
+	warming      atomic.Bool   // whether the first warming of the connections is still running
 	balanced     atomic.Bool   // whether the node has had its share of partitions at any time
 	trusting     atomic.Bool   // whether the session has been confirmed for trustAfter, so that peers' Away flags apply
 	formatLevel  atomic.Int64  // of the ledger, as last read
@@ -111,7 +114,8 @@ func New(cfg Config, log *slog.Logger, reg prometheus.Registerer) (*Node, error)
 		return nil, err
 	}
 	n.loss.sessionOpened, n.evidence.wake = make(chan struct{}, 1), make(chan struct{}, 1)
-	n.catalogWake = make(chan struct{}, 1)
+	n.catalogWake, n.stocked = make(chan struct{}, 1), make(chan struct{})
+	n.markStocked = sync.OnceFunc(func() { close(n.stocked) })
 	n.routes = newRouteTable(n.self)
 	n.peers = newPeers(cfg.InternalKey, n.Dialer(200*time.Millisecond))
 	n.peerConns = newPeerConns(n.peers)
@@ -188,11 +192,7 @@ func (n *Node) Start(ctx context.Context) (err error) {
 	}
 	n.admissions.Share = n.shareAdmissions
 	n.store.server.Connections().RequireConfirmation()
-	for i := range n.cfg.Lanes {
-		jobs := make(chan owner.SendFlush, 4)
-		n.lanes = append(n.lanes, jobs)
-		n.tasks.Go(func() { n.runLane(i, jobs) })
-	}
+	n.startLanes()
 	n.tasks.Go(n.loop)
 	n.tasks.Go(n.runSessions)
 	n.tasks.Go(n.runBarrier)
@@ -239,13 +239,17 @@ func (n *Node) HandOff(ctx context.Context) error {
 		return nil
 	}
 	defer n.pollEnd()
+	begin := time.Now()
 	n.announceLeave()
+	notified := time.Since(begin)
 	n.post(owner.Drain{})
 	if err := n.gossip.Leave(2 * time.Second); err != nil {
 		n.log.Warn("peers may not have received the leave notification", "error", err)
 	}
 	select {
 	case <-n.stopped:
+		n.log.Info("partitions handed off", "notified", notified.Round(time.Millisecond),
+			"took", time.Since(begin).Round(time.Millisecond))
 		select {
 		case <-time.After(drainGrace):
 		case <-ctx.Done():

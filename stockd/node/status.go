@@ -67,8 +67,9 @@ func (n *Node) Status() Status {
 const readyTimeout = 30 * time.Second
 
 // Ready returns the reasons why this node should not receive traffic, or nil if it is ready. A node is not ready while
-// it is stopping, while its session is unconfirmed, or before it first acquires its share of partitions. A rolling
-// restart waits for readiness. A node that reaches no gossip seed and serves no partition remains not ready.
+// it is stopping, while its session is unconfirmed, or before it has first warmed its connections and acquired its
+// share of partitions. A rolling restart waits for readiness. A node that reaches no gossip seed and serves no
+// partition remains not ready.
 func (n *Node) Ready() []string {
 	if n.stopping.Load() {
 		return []string{"the node is stopping"}
@@ -81,13 +82,16 @@ func (n *Node) Ready() []string {
 	if !s.Promising {
 		reasons = append(reasons, "the ledger has not confirmed this node's session")
 	}
+	starting := time.Since(n.started) < readyTimeout
+	if s.Promising && starting && n.warming.Load() {
+		reasons = append(reasons, "the connections to the ledger are being warmed")
+	}
 	if s.Balanced() {
 		n.balanced.Store(true)
 	}
 	if !s.Promising || n.balanced.Load() {
 		return reasons
 	}
-	starting := time.Since(n.started) < readyTimeout
 	if warning := n.JoinWarning(); warning != "" && (starting || s.Serving == 0) {
 		reasons = append(reasons, warning)
 	}

@@ -30,6 +30,8 @@ type serverStore interface {
 	Clock(ctx context.Context) (at time.Time, server string, err error)
 	NodeWarnings(ctx context.Context, node string, pool, lanes int) []string
 	StoreEvidence(ctx context.Context, node string, seats []ledger.Evidence) (stored int64, err error)
+	WarmPool(ctx context.Context) error
+	RefreshPool(ctx context.Context) error
 	Close() error
 }
 

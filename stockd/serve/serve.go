@@ -30,7 +30,7 @@ func nodeConfig(c config.Config, s config.Secrets) node.Config {
 		BatchMax: c.BatchMax, QueueMax: c.QueueMax, QueueWait: time.Duration(c.QueueWait),
 		BalanceAfter: time.Duration(c.BalanceAfter), MoveCooldown: time.Duration(c.MoveCooldown),
 		HotRate: c.HotRate, HotStay: time.Duration(c.HotStay), Accounts: s.Accounts != nil,
-		AsynchronousLedger: c.LedgerReplication == "asynchronous", StateFile: c.StateFile,
+		AsynchronousLedger: c.LedgerReplication == "asynchronous", StateFile: c.StateFile, Warm: true,
 	}
 }
 

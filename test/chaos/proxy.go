@@ -156,6 +156,9 @@ func (l *link) end() {
 // protocol's Parse message, which prepares the statement.
 var flushMark = []byte("ledger.flush(")
 
+// warmUpMark is the batch ID of the flushes that only warm a connection. Cutting one would test nothing.
+var warmUpMark = []byte("00000000-0000-0000-0000-000000000000")
+
 // pass applies the injected faults to data that was read from connection l. It blocks while direction w is stalled, and
 // then returns how many bytes of data to forward and whether the connection stays open.
 func (p *proxy) pass(l *link, w direction, data []byte) (keep int, live bool) {
@@ -169,7 +172,7 @@ func (p *proxy) pass(l *link, w direction, data []byte) (keep int, live bool) {
 	}
 	if w == toServer {
 		l.flushConn = l.flushConn || data[0] == 'P' && bytes.Contains(data, flushMark)
-		if l.flushConn && data[0] == 'B' { // a Bind message starts a flush
+		if l.flushConn && data[0] == 'B' && !bytes.Contains(data, warmUpMark) { // a Bind message starts a flush
 			if p.flushes.Add(1); p.plan != nil {
 				l.cut, p.plan = p.plan, nil
 			}
