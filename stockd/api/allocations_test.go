@@ -100,6 +100,7 @@ func TestAllocations(t *testing.T) {
 		{"standing", allocationTest.standing},
 		{"later", allocationTest.scheduled},
 		{"capacity", allocationTest.capacity},
+		{"retried", allocationTest.retriedCapacity},
 		{"invalid", allocationTest.invalidRequests},
 		{"together", allocationTest.concurrent},
 		{"members", allocationTest.members},
@@ -267,6 +268,38 @@ func (s allocationTest) capacity() {
 	s.awaitTotals("", rest.CountsDoc{Capacity: 98, Free: 30, Held: 64, Sold: 4})
 	s.wantBody(s.request("GET", "/map", ""), `"capacity":68`)
 	s.wantBody(s.request("GET", "", ""), `"capacity":98`)
+}
+
+// retriedCapacity checks that the retry of a capacity change neither repeats it nor waits for other moves. Otherwise a
+// client whose timeout is shorter than the change never gets a response, and each of its retries adds work.
+func (s allocationTest) retriedCapacity() {
+	same := key(uuid.NewString())
+	first := s.request("PUT", "/areas/floor", `{"capacity":60}`, same).want(s, 200, "")
+	s.request("PUT", "/areas/floor", `{"capacity":70}`, same).want(s, 200, "") // another body is another request
+	s.request("PUT", "/areas/floor", `{"capacity":75}`, without("Idempotency-Key")).want(s, 200, "")
+	// The engine rejects this move's step, so it stays incomplete.
+	stuck := owner.Move{ID: uuid.New(), Steps: []owner.MoveStep{{Segment: 1, Allot: stock.Allot{Resize: true}}}}
+	s.c.onLedger(func(db *ledger.DB) error {
+		events, err := db.Events(s.Context())
+		if err != nil {
+			return err
+		}
+		stuck.Event = events[len(events)-1].ID
+		return db.MoveInsert(s.Context(), ledger.Move{ID: stuck.ID, State: ledger.MoveRunning, Request: []byte("{}"),
+			DueAt: time.Now()}, stuck)
+	})
+	defer s.c.onLedger(func(db *ledger.DB) error {
+		_, err := db.SQL().Exec("UPDATE ledger.moves SET state = 'cancelled', ended_at = now() WHERE id = $1", stuck.ID)
+		return err
+	})
+	retry := s.request("PUT", "/areas/floor", `{"capacity":60}`, same).want(s, 200, "")
+	if retry.string("id") != first.string("id") || retry.header.Get("Idempotency-Replayed") != "true" {
+		s.Errorf("the retry returned %s, want a replay of %s", retry.text, first.text)
+	}
+	if moves := s.request("GET", "/moves", "").text; strings.Count(string(moves), "capacity of area") != 3 {
+		s.Errorf("three requests and a retry made these moves: %s", moves)
+	}
+	s.wantCounts("public{105 105 0 0}sponsor{0 0 0 0}")
 }
 
 func (s allocationTest) invalidRequests() {

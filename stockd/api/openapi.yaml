@@ -1035,7 +1035,7 @@ paths:
       summary: Change the capacity of an area.
       description: |
         Added units are public, and only free public units can be removed. If too few are free, the response is 409 not-enough, with `least_capacity`. The
-        event's version increases.
+        event's version increases. `Idempotency-Key` is optional: a retry with the same key and body returns the first attempt's move.
       security: [{apiKey: [organiser]}]
       parameters: [{name: dry_run, in: query, description: Validate the request without applying it., schema: {type: boolean, default: false}}]
       requestBody:
@@ -1052,6 +1052,7 @@ paths:
       responses:
         '200':
           description: The change, as a move. `moved` is the number of units added or removed.
+          headers: {Idempotency-Replayed: {$ref: '#/components/headers/IdempotencyReplayed'}}
           content: {application/json: {schema: {$ref: '#/components/schemas/Move'}}}
         '404': {$ref: '#/components/responses/NotFound'}
         '409': {$ref: '#/components/responses/Conflict'}

@@ -41,20 +41,37 @@ func (s *Server) SetCapacity(w http.ResponseWriter, r *http.Request) error {
 	had, _ := ev.SegmentSize(area)
 	steps := []owner.MoveStep{{Segment: area.No, Shares: area.Shares,
 		Allot: stock.Allot{Resize: true, Added: area.Added + capacity - had}}}
-	if err := s.checkCapacity(r.Context(), ev, steps, capacity); err != nil {
+	id, err := capacityMoveID(r, ev, key, area.Section, body)
+	if err != nil {
 		return err
 	}
-	change := max(capacity-had, had-capacity)
-	m, err := s.startMove(r, ev, key, &newMove{Move: owner.Move{ID: uuid.New(), Event: ev.Number, Steps: steps},
-		free: change, moveRecord: moveRecord{Reason: body.Reason.String(), Expected: change,
-			What: fmt.Sprintf("capacity of area %s from %d to %d", area.Section, had, capacity)}}, dry)
-	if err == nil && m.State == ledger.MoveDone && m.Moved < change { // buyers may have taken units since the check
+	m, err := s.moveOnce(w, r, ev, id, id, dry, func() (ledger.Move, error) {
+		if err := s.checkCapacity(r.Context(), ev, steps, capacity); err != nil {
+			return ledger.Move{}, err
+		}
+		change := max(capacity-had, had-capacity)
+		return s.startMove(r, ev, key, &newMove{Move: owner.Move{ID: id, Event: ev.Number, Steps: steps},
+			free: change, moveRecord: moveRecord{Fingerprint: id, Reason: body.Reason.String(), Expected: change,
+				What: fmt.Sprintf("capacity of area %s from %d to %d", area.Section, had, capacity)}}, dry)
+	})
+	// Buyers may have taken units since the check.
+	if err == nil && m.State == ledger.MoveDone && m.Moved < recordOf(&m).Expected {
 		err = s.checkCapacity(r.Context(), ev, steps, capacity)
 	}
 	if err != nil {
 		return err
 	}
 	return rest.WriteJSON(w, http.StatusOK, newMoveDoc(&m))
+}
+
+// capacityMoveID returns the ID of the move for a capacity change. The Idempotency-Key is optional here, and may be
+// reused: only requests with the same valid key, area and body share an ID.
+func capacityMoveID(r *http.Request, ev *rest.Event, key rest.Key, area string, body capacityBody) (uuid.UUID, error) {
+	if _, err := rest.IdempotencyKey(r); err != nil {
+		return uuid.NewRandom()
+	}
+	req, err := rest.IdempotentRequest(r, rest.HashID("scope/capacity", key.ID[:], ev.ID[:]), "capacity", area, body)
+	return rest.AsUUIDv8(rest.HashID("move/capacity", req.Scope[:], req.Key[:], req.Fingerprint[:])), err
 }
 
 // checkCapacity rejects an area capacity below the number of units that are held, sold or in non-public allocations.

@@ -22,6 +22,8 @@ import (
 const (
 	movesMax = 500
 	moveWait = 4 * time.Second // a longer move is reported as running; edges retry a write after 5 s
+	// replayWait replaces moveWait for a retry, whose client may have a timeout below moveWait.
+	replayWait = time.Second
 )
 
 // moveRecord is stored in the ledger with an allocation move. It holds the request's fingerprint, to recognize retries,
@@ -83,30 +85,52 @@ func (s *Server) MoveStock(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 	id := rest.AsUUIDv8(rest.RequestID(req))
-	var m ledger.Move
 	var now []string // warnings about a scheduled move; they describe the current stock and are not stored
-	made, err := s.planMove(r.Context(), ev, &body)
-	if err == nil {
+	m, err := s.moveOnce(w, r, ev, id, req.Fingerprint, dry, func() (ledger.Move, error) {
+		made, err := s.planMove(r.Context(), ev, &body)
+		if err != nil {
+			return ledger.Move{}, err
+		}
 		if made.ID, made.Fingerprint = id, req.Fingerprint; body.At != nil {
 			now, made.Warnings = made.Warnings, nil
 		}
-		m, err = s.startMove(r, ev, key, made, dry)
-	}
-	if err != nil { // may be a retry, which fails because its ID exists, its seats have moved or its time has passed
-		var lookErr error
-		switch m, lookErr = s.Node.MoveOf(r.Context(), ev.Number, id); {
-		case errors.Is(lookErr, ledger.ErrNotFound):
-			return err
-		case lookErr != nil:
-			return lookErr
-		case recordOf(&m).Fingerprint != req.Fingerprint:
-			return problem.New(problem.KeyReused, "Use a new key for a different request.")
-		}
-		rest.MarkReplayed(w)
+		return s.startMove(r, ev, key, made, dry)
+	})
+	if err != nil {
+		return err
 	}
 	doc := newMoveDoc(&m)
 	doc.Warnings = append(doc.Warnings, now...)
 	return rest.WriteJSON(w, http.StatusCreated, doc)
+}
+
+// moveOnce returns the move that an earlier attempt of the request has stored under id, or else the result of start. A
+// retry therefore costs a lookup, and completes even if its client never waits long enough for a whole move.
+func (s *Server) moveOnce(w http.ResponseWriter, r *http.Request, ev *rest.Event, id, fingerprint uuid.UUID, dry bool,
+	start func() (ledger.Move, error)) (ledger.Move, error) {
+	ctx := r.Context()
+	m, err := s.Node.MoveOf(ctx, ev.Number, id)
+	if errors.Is(err, ledger.ErrNotFound) {
+		started, startErr := start()
+		if startErr == nil {
+			return started, nil
+		}
+		// A concurrent attempt may have stored the move, or taken its stock.
+		if m, err = s.Node.MoveOf(ctx, ev.Number, id); errors.Is(err, ledger.ErrNotFound) {
+			return m, startErr
+		}
+	}
+	if err != nil {
+		return m, err
+	}
+	if recordOf(&m).Fingerprint != fingerprint {
+		return m, problem.New(problem.KeyReused, "Use a new key for a different request.")
+	}
+	rest.MarkReplayed(w)
+	if m.State != ledger.MoveRunning || dry {
+		return m, nil
+	}
+	return s.runMove(ctx, ev, id, replayWait)
 }
 
 // planMove checks a move request against the current stock. A conflict is an error for an immediate move, but only a
@@ -137,9 +161,11 @@ func (s *Server) planMove(ctx context.Context, ev *rest.Event, body *moveBody) (
 }
 
 // stockFor finishes the event's running allocation moves, and then returns the stock of the segments that the given
-// steps affect.
+// steps affect. It fails if those moves take longer than moveWait, because the client will have retried by then.
 func (s *Server) stockFor(ctx context.Context, ev *rest.Event, steps []owner.MoveStep) (ledger.Stock, error) {
-	if err := s.Node.FinishMoves(ctx, ev.Number); err != nil {
+	within, cancel := context.WithTimeout(ctx, moveWait)
+	defer cancel()
+	if err := s.Node.FinishMoves(within, ev.Number); err != nil {
 		return nil, err
 	}
 	var segments []stock.SegmentNo
@@ -183,12 +209,17 @@ func (s *Server) startMove(r *http.Request, ev *rest.Event, key rest.Key, made *
 	if made.at != nil {
 		return m, nil
 	}
-	within, cancel := context.WithTimeout(ctx, moveWait)
+	return s.runMove(ctx, ev, m.ID, moveWait)
+}
+
+// runMove runs a stored move for at most wait, and returns its state. The event's node finishes an incomplete move.
+func (s *Server) runMove(ctx context.Context, ev *rest.Event, id uuid.UUID, wait time.Duration) (ledger.Move, error) {
+	within, cancel := context.WithTimeout(ctx, wait)
 	defer cancel()
-	if err := s.Node.RunMove(within, m.ID); err != nil {
-		s.Log.Info("move continues in the background", "move", m.ID, "error", err)
+	if err := s.Node.RunMove(within, id); err != nil {
+		s.Log.Info("move continues in the background", "move", id, "error", err)
 	}
-	return s.Node.MoveOf(ctx, ev.Number, m.ID)
+	return s.Node.MoveOf(ctx, ev.Number, id)
 }
 
 // stateProblem returns the IllegalTransition problem for an action that the state of a move or of the cluster forbids.
