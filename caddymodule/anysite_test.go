@@ -7,18 +7,14 @@ import (
 	"net/http/httptest"
 	"strings"
 	"sync"
-	"sync/atomic"
 	"testing"
 	"time"
-
-	"ticketrush/caddymodule/line"
 )
 
 // anySite is an edge in front of a site that has no integration with the room.
 type anySite struct {
 	*edge
-	site  *httptest.Server
-	ahead atomic.Int64 // offset of the local owner's clock, in nanoseconds
+	site *httptest.Server
 }
 
 // plainSite echoes requests in cacheable responses. Paths with "fail" fail, and those with "stream" are streams.
@@ -51,7 +47,7 @@ func plainSite(w http.ResponseWriter, r *http.Request) {
 
 func prepareAnySite(t testing.TB) *anySite {
 	t.Helper()
-	return anySiteBehind(newEdge(t))
+	return anySiteBehind(newChildEdge(t))
 }
 
 // anySiteBehind starts the site for an edge that is not running yet.
@@ -73,26 +69,11 @@ func newAnySite(t testing.TB, options string) *anySite {
 	t.Helper()
 	s := prepareAnySite(t)
 	// The clock starts in the past, because a claim's deadline comes from the real one.
-	s.ahead.Store(int64(-24 * time.Hour))
-	line.OwnersNow = func() time.Time { return time.Now().Add(time.Duration(s.ahead.Load())) }
-	t.Cleanup(func() { line.OwnersNow = time.Now })
+	s.setClock(testClock{Offset: -24 * time.Hour})
 	s.mustLoad(trustLoopback, s.config(options))
 	s.advance(time.Second) // fills the token buckets
 	return s
 }
-
-// advance moves the owner's clock forward, and waits until the edge's clock and frontier document have caught up.
-func (s *anySite) advance(d time.Duration) {
-	s.t.Helper()
-	want := time.Now().Add(time.Duration(s.ahead.Add(int64(d))))
-	k := s.keeper()
-	s.until("the edge has the new time", func() bool {
-		k.Refresh(s.t.Context())
-		return !k.Now().Before(want) && !k.Document().Now.Before(want.Truncate(time.Millisecond))
-	})
-}
-
-func (s *anySite) keeper() *line.Room { return activeApp.Load().rooms["demo"].keeper }
 
 // browser returns a client that keeps cookies and follows redirects.
 func (s *anySite) browser() *fan {

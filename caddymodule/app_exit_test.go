@@ -63,7 +63,7 @@ func TestStreamsEndWhenCaddyExits(t *testing.T) {
 			t.Errorf("stream %d did not end cleanly: %v", i, err)
 		}
 	}
-	if err := p.cmd.Wait(); err != nil {
+	if err := p.wait(); err != nil {
 		t.Errorf("Caddy exited with %v", err)
 	}
 }

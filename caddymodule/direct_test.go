@@ -71,7 +71,7 @@ func TestCookielessClientsCannotFillTheRoom(t *testing.T) {
 				if i%20 == 0 {
 					f.join()
 					wantSite(t, s.browser().do("POST", "/buy/cart", "item=7", formHeaders...))
-					s.advance(0)
+					s.advance(time.Second)
 				}
 			}
 			if reached == 0 || s.room("waiting") != 0.0 || s.room("joined") != 0.0 {

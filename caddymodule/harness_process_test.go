@@ -1,127 +1,134 @@
 package caddymodule
 
 import (
-	"fmt"
+	"encoding/json"
+	"errors"
+	"flag"
 	"io"
 	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
-
-	"github.com/caddyserver/caddy/v2"
+	"time"
 )
 
-// edgeConfig is the environment variable that makes the test binary run as Caddy, with the configuration file that it
-// names.
-const edgeConfig = "TICKETRUSH_TEST_EDGE"
-
-func TestMain(m *testing.M) {
-	path := os.Getenv(edgeConfig)
-	if path == "" {
-		os.Exit(m.Run())
-	}
-	caddy.TrapSignals()
-	text, err := os.ReadFile(path)
-	if err == nil {
-		err = caddy.Load(text, true)
-	}
-	if err != nil {
-		fmt.Fprintln(os.Stderr, err)
-		os.Exit(1)
-	}
-	_, _ = io.Copy(io.Discard, os.Stdin) // stdin closes when the parent exits
-	if err := caddy.Stop(); err != nil {
-		fmt.Fprintln(os.Stderr, err)
-		os.Exit(1)
-	}
-}
-
-// process is an edge in a separate process, so that a test can run several edges. A test that has no other kind of
-// edge can run in parallel.
-type process struct {
-	*edge
-	cmd   *exec.Cmd
+// child is the state of an edge that runs in a child process.
+type child struct {
+	cmd   *exec.Cmd // nil unless the edge is running
 	stdin io.Closer
+	clock testClock
 }
 
-const processGlobals = `{
-	admin ADMIN
-	persist_config off
-	storage file_system DIR/storage
-	grace_period 1s
-	log {
-		output file DIR/caddy.log
-		level INFO
-	}
-	%s
-}
-`
-
-// newProcess prepares an edge. Call start to run it.
-func newProcess(t testing.TB) *process {
+// newChildEdge prepares a Caddy in a child process, so the test can run in parallel. Call load to start it.
+func newChildEdge(t testing.TB) *edge {
 	t.Helper()
-	return &process{edge: prepareEdge(t)}
-}
-
-// start runs the edge until kill is called or the test ends.
-func (p *process) start(global, site string) {
-	p.t.Helper()
-	text, err := p.adapt(fmt.Sprintf(processGlobals, global) + "HTTP {\n" + site + "\n}\n")
-	if err != nil {
-		p.t.Fatal(err)
-	}
-	path := p.write("caddy.json", string(text))
-	p.cmd = exec.Command(os.Args[0])
-	p.cmd.Env = append(os.Environ(), edgeConfig+"="+path, "HOME="+p.dir, "XDG_DATA_HOME="+p.dir, "XDG_CONFIG_HOME="+p.dir)
-	p.cmd.Stderr = os.Stderr
-	if p.stdin, err = p.cmd.StdinPipe(); err != nil {
-		p.t.Fatal(err)
-	}
-	if err := p.cmd.Start(); err != nil {
-		p.t.Fatal(err)
-	}
-	cmd, stdin := p.cmd, p.stdin
-	p.t.Cleanup(func() {
-		stdin.Close()
-		_ = cmd.Wait() // fails only because of kill
-	})
-	p.until("the edge responds", func() bool {
-		resp, err := http.Get(p.http + "/")
-		if err == nil {
-			resp.Body.Close()
+	e := prepareEdge(t)
+	e.child = new(child)
+	t.Cleanup(func() {
+		e.stop()
+		if log, err := os.ReadFile(e.stderrPath()); err == nil && t.Failed() {
+			t.Logf("the end of the log of %s:\n%s", e.http, log[max(0, len(log)-8<<10):])
 		}
-		return err == nil
 	})
+	return e
 }
 
-// ready waits until the edge has synced with the room's owner.
-func (p *process) ready() {
-	p.t.Helper()
-	p.until("the edge has synced with the room's owner", func() bool {
-		return p.fan().get("/.wr/v1/demo/frontier").StatusCode == http.StatusOK
-	})
-}
+func (e *edge) stderrPath() string { return filepath.Join(e.dir, "stderr.log") }
 
-// kill simulates a crash of the edge.
-func (p *process) kill() {
-	p.t.Helper()
-	if err := p.cmd.Process.Kill(); err != nil {
-		p.t.Fatal(err)
-	}
-	_ = p.cmd.Wait()
-}
-
-// logged returns the number of log lines that contain all of texts.
-func (p *process) logged(texts ...string) (n int) {
-	p.t.Helper()
-	text, err := os.ReadFile(filepath.Join(p.dir, "caddy.log"))
+// launch starts the child process, and waits until its admin API listens.
+func (e *edge) launch() {
+	e.t.Helper()
+	stderr, err := os.OpenFile(e.stderrPath(), os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o600)
 	if err != nil {
-		p.t.Fatal(err)
+		e.t.Fatal(err)
 	}
+	defer stderr.Close()
+	cmd := exec.Command(os.Args[0])
+	cmd.Stderr = stderr
+	// A data race ends the child at once, so that it is also reported for an edge that the test kills.
+	cmd.Env = append(os.Environ(), childAdmin+"="+e.admin, "HOME="+e.dir, "XDG_DATA_HOME="+e.dir,
+		"XDG_CONFIG_HOME="+e.dir, "GORACE=halt_on_error=1 atexit_sleep_ms=0")
+	if dir := flag.Lookup("test.gocoverdir").Value.String(); dir != "" {
+		cmd.Env = append(cmd.Env, "GOCOVERDIR="+dir)
+	}
+	stdin, inErr := cmd.StdinPipe()
+	stdout, outErr := cmd.StdoutPipe()
+	if err := errors.Join(inErr, outErr, cmd.Start()); err != nil {
+		e.t.Fatal(err)
+	}
+	e.cmd, e.stdin = cmd, stdin
+	if _, err := stdout.Read(make([]byte, 1)); err != nil {
+		e.t.Fatalf("the edge did not start: %v", err)
+	}
+	if e.clock != (testClock{}) {
+		e.setClock(e.clock)
+	}
+}
+
+// loadInChild starts or reloads the child process with a JSON configuration.
+func (e *edge) loadInChild(text []byte) error {
+	e.t.Helper()
+	if e.cmd == nil {
+		e.launch()
+	}
+	if a := e.callAdmin("POST", "/test/load", string(text)); a.StatusCode != http.StatusOK {
+		return errors.New(a.json(e.t)["error"].(string))
+	}
+	return nil
+}
+
+// wait waits until the child process has exited, and returns its error.
+func (c *child) wait() error {
+	defer func() { c.cmd = nil }()
+	return c.cmd.Wait()
+}
+
+// kill simulates a crash of the child process.
+func (e *edge) kill() {
+	e.t.Helper()
+	if err := e.cmd.Process.Kill(); err != nil {
+		e.t.Fatal(err)
+	}
+	var exit *exec.ExitError
+	if err := e.wait(); !errors.As(err, &exit) || exit.Sys().(syscall.WaitStatus).Signal() != syscall.SIGKILL {
+		e.t.Errorf("the edge had exited before it was killed: %v", err)
+	}
+}
+
+// setClock sets the clock of the rooms that a child edge owns, and waits until they have caught up. The clock of a
+// running edge must not go back.
+func (e *edge) setClock(clock testClock) {
+	e.t.Helper()
+	if e.clock = clock; e.cmd == nil {
+		return
+	}
+	text, err := json.Marshal(clock)
+	if err != nil {
+		e.t.Fatal(err)
+	}
+	if a := e.callAdmin("POST", "/test/clock", string(text)); a.StatusCode != http.StatusOK {
+		e.t.Fatalf("set the clock: %s", a.text)
+	}
+}
+
+// advance moves the clock forward, whether it is running or frozen.
+func (e *edge) advance(d time.Duration) {
+	e.t.Helper()
+	if e.clock.Frozen.IsZero() {
+		e.setClock(testClock{Offset: e.clock.Offset + d})
+	} else {
+		e.setClock(testClock{Frozen: e.clock.Frozen.Add(d)})
+	}
+}
+
+// logged returns the number of warnings and errors in a child edge's log that contain all of texts.
+func (e *edge) logged(texts ...string) (n int) {
+	e.t.Helper()
 lines:
-	for line := range strings.Lines(string(text)) {
+	for line := range strings.Lines(read(e.t, e.stderrPath())) {
 		for _, want := range texts {
 			if !strings.Contains(line, want) {
 				continue lines
@@ -131,3 +138,23 @@ lines:
 	}
 	return n
 }
+
+// process is a child edge.
+type process struct{ *edge }
+
+// newProcess prepares a child edge. Call start to run it.
+func newProcess(t testing.TB) *process {
+	t.Helper()
+	return &process{newChildEdge(t)}
+}
+
+// start is like mustLoad, but does not wait for the rooms.
+func (e *edge) start(global, site string) {
+	e.t.Helper()
+	if err := e.load(global, site); err != nil {
+		e.t.Fatal(err)
+	}
+}
+
+// ready waits until the edge has synced with the room's owner.
+func (p *process) ready() { p.t.Helper(); p.waitForRoom() }

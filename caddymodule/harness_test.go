@@ -22,14 +22,17 @@ import (
 
 	"github.com/caddyserver/caddy/v2"
 	"github.com/caddyserver/caddy/v2/caddyconfig"
+	"github.com/caddyserver/caddy/v2/modules/caddyhttp"
 	_ "github.com/caddyserver/caddy/v2/modules/standard"
 
 	"ticketrush/internal/testkit"
 	"ticketrush/test/freeport"
 )
 
-// edge runs a real Caddy in the test process. Caddy is a singleton, so tests that use it cannot run in parallel.
+// edge is a real Caddy, in a child process or in the test process.
 type edge struct {
+	*child // nil in the test process
+
 	t     testing.TB
 	dir   string // storage and site files
 	http  string // http://127.0.0.1:port
@@ -46,11 +49,12 @@ func freePort(t testing.TB) int {
 	return addr.Port
 }
 
-// newEdge prepares a Caddy in the test process. Call load to start it.
+// newEdge prepares a Caddy in the test process, for a test that inspects its internals. Caddy is a singleton, so such a
+// test cannot run in parallel. Call load to start it.
 func newEdge(t testing.TB) *edge {
 	t.Helper()
 	e := prepareEdge(t)
-	t.Cleanup(func() { _ = caddy.Stop() })
+	t.Cleanup(e.stop)
 	return e
 }
 
@@ -58,11 +62,25 @@ func newEdge(t testing.TB) *edge {
 func prepareEdge(t testing.TB) *edge {
 	t.Helper()
 	testkit.SkipIfShort(t, "runs a Caddy server")
-	e := &edge{t: t, dir: t.TempDir(), http: "http://" + freeport.Addr()}
+	e := &edge{t: t, dir: edgeDir(t), http: "http://" + freeport.Addr()}
 	e.admin = filepath.Join(e.dir, "admin.sock")
 	e.write("site/index.html", "the front page")
 	e.write("site/buy/index.html", "the shop")
 	return e
+}
+
+// edgeDir returns a temporary directory for an edge's storage. A test gets one in memory if the system has that,
+// because a busy disk can delay the journal's fsync beyond the edge's timeouts.
+func edgeDir(t testing.TB) string {
+	if _, benchmark := t.(*testing.B); benchmark {
+		return t.TempDir()
+	}
+	dir, err := os.MkdirTemp("/dev/shm", "ticketrush-edge-")
+	if err != nil {
+		return t.TempDir()
+	}
+	t.Cleanup(func() { _ = os.RemoveAll(dir) })
+	return dir
 }
 
 func (e *edge) write(name, text string) string {
@@ -80,12 +98,16 @@ func (e *edge) write(name, text string) string {
 // adaptMu serializes the Caddyfile adapter, which has global state.
 var adaptMu sync.Mutex
 
-// adapt replaces the markers HTTP, DIR and ADMIN in a Caddyfile, and converts it to JSON.
-func (e *edge) adapt(text string) ([]byte, error) {
+func adaptCaddyfile(text string) ([]byte, []caddyconfig.Warning, error) {
 	adaptMu.Lock()
 	defer adaptMu.Unlock()
+	return caddyconfig.GetAdapter("caddyfile").Adapt([]byte(text), map[string]any{"filename": "Caddyfile"})
+}
+
+// adapt replaces the markers HTTP, DIR and ADMIN in a Caddyfile, and converts it to JSON.
+func (e *edge) adapt(text string) ([]byte, error) {
 	text = strings.NewReplacer("HTTP", e.http, "DIR", e.dir, "ADMIN", "unix/"+e.admin).Replace(text)
-	out, warnings, err := caddyconfig.GetAdapter("caddyfile").Adapt([]byte(text), map[string]any{"filename": "Caddyfile"})
+	out, warnings, err := adaptCaddyfile(text)
 	for _, w := range warnings {
 		if !strings.Contains(w.Message, "not formatted") {
 			e.t.Logf("warning: %v", w)
@@ -94,7 +116,50 @@ func (e *edge) adapt(text string) ([]byte, error) {
 	return out, err
 }
 
-func loadConfig(text []byte) error { return caddy.Load(text, true) }
+// loadConfig loads a JSON configuration into the Caddy of this process. Caddy stops the previous servers in the
+// background, so loadConfig waits until they have closed their listeners.
+func loadConfig(text []byte) error {
+	if err := caddy.Load(text, true); err != nil {
+		return err
+	}
+	app, err := caddy.ActiveContext().App("http")
+	if err != nil {
+		return err
+	}
+	tick := time.Tick(time.Millisecond)
+	for _, server := range app.(*caddyhttp.App).Servers {
+		for _, address := range server.Listen {
+			for caddy.ListenerUsage("tcp", address) > 1 {
+				<-tick
+			}
+		}
+	}
+	return nil
+}
+
+// loadConfig starts or reloads the edge with a JSON configuration.
+func (e *edge) loadConfig(text []byte) error {
+	e.t.Helper()
+	if e.child == nil {
+		return loadConfig(text)
+	}
+	return e.loadInChild(text)
+}
+
+// stop stops the edge gracefully, if it is running. The next load starts it again.
+func (e *edge) stop() {
+	e.t.Helper()
+	var err error
+	if e.child == nil {
+		err = caddy.Stop()
+	} else if e.cmd != nil {
+		e.stdin.Close()
+		err = e.wait()
+	}
+	if err != nil {
+		e.t.Errorf("stop the edge: %v", err)
+	}
+}
 
 func read(t testing.TB, path string) string {
 	t.Helper()
@@ -109,6 +174,7 @@ const globals = `{
 	admin ADMIN
 	persist_config off
 	storage file_system DIR/storage
+	default_bind 127.0.0.1
 	grace_period 1s
 	log {
 		level ERROR
@@ -120,18 +186,20 @@ const globals = `{
 // load starts or reloads Caddy with the given global options and site block.
 func (e *edge) load(global, site string) error {
 	e.t.Helper()
-	text, err := e.adapt(fmt.Sprintf(globals, global) + "HTTP {\n" + site + "\n}\n")
+	options := globals
+	if e.child != nil { // its log is shown only if the test fails
+		options = strings.Replace(globals, "level ERROR", "level WARN", 1)
+	}
+	text, err := e.adapt(fmt.Sprintf(options, global) + "HTTP {\n" + site + "\n}\n")
 	if err != nil {
 		return err
 	}
-	return caddy.Load(text, true)
+	return e.loadConfig(text)
 }
 
 func (e *edge) mustLoad(global, site string) {
 	e.t.Helper()
-	if err := e.load(global, site); err != nil {
-		e.t.Fatal(err)
-	}
+	e.start(global, site)
 	for _, room := range roomsOf.FindAllStringSubmatch(site, -1) {
 		e.waitForNamedRoom(room[1])
 	}
@@ -170,18 +238,26 @@ type fan struct {
 func (e *edge) fan() *fan {
 	jar, _ := cookiejar.New(nil)
 	return &fan{e, &http.Client{
-		Jar: jar, Timeout: 20 * time.Second, Transport: retryingTransport{},
+		Jar: jar, Timeout: testkit.Timeout, Transport: visitorTransport,
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}}
 }
 
+// visitorTransport does not use http.DefaultTransport, whose connections are closed with every httptest.Server.
+var visitorTransport = retryingTransport{&http.Transport{MaxIdleConnsPerHost: 1000}, &http.Transport{
+	DisableKeepAlives: true,
+}}
+
 // retryingTransport retries a request whose connection is closed before a response, as browsers and the page do. A
 // Caddy reload closes unaccepted and idle connections at once, and the rest after grace_period.
-type retryingTransport struct{}
+type retryingTransport struct {
+	first http.RoundTripper
+	retry http.RoundTripper // must not reuse connections, which the reload may have closed too
+}
 
-func (retryingTransport) RoundTrip(r *http.Request) (*http.Response, error) {
-	for tries := 0; ; tries++ {
-		resp, err := http.DefaultTransport.RoundTrip(r)
+func (t retryingTransport) RoundTrip(r *http.Request) (*http.Response, error) {
+	for tries, transport := 0, t.first; ; tries, transport = tries+1, t.retry {
+		resp, err := transport.RoundTrip(r)
 		cut := errors.Is(err, syscall.ECONNRESET) || errors.Is(err, syscall.EPIPE) || errors.Is(err, io.EOF) || err != nil &&
 			strings.Contains(err.Error(), "server closed idle")
 		if !cut || tries == 9 {
@@ -278,15 +354,22 @@ func (f *fan) setCookie(name, value string) {
 	f.client.Jar.SetCookies(u, []*http.Cookie{{Name: name, Value: value, Path: "/"}})
 }
 
+// demoRoom returns the admin API's view of the room demo.
+func (e *edge) demoRoom() map[string]any {
+	e.t.Helper()
+	return e.callAdmin("GET", "/waiting_room/rooms/demo", "").json(e.t)
+}
+
 // callAdmin sends a request to Caddy's admin API.
 func (e *edge) callAdmin(method, path, body string) response {
 	e.t.Helper()
-	client := &http.Client{Timeout: 20 * time.Second, Transport: &http.Transport{
+	socket := &http.Transport{
 		DisableKeepAlives: true,
 		DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
 			return new(net.Dialer).DialContext(ctx, "unix", e.admin)
 		},
-	}}
+	}
+	client := &http.Client{Timeout: testkit.Timeout, Transport: retryingTransport{socket, socket}}
 	req, err := http.NewRequest(method, "http://localhost"+path, bytes.NewReader([]byte(body)))
 	if err != nil {
 		e.t.Fatal(err)

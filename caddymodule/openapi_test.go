@@ -109,7 +109,7 @@ type contractTransport struct {
 }
 
 func (c contractTransport) RoundTrip(r *http.Request) (*http.Response, error) {
-	resp, err := retryingTransport{}.RoundTrip(r)
+	resp, err := visitorTransport.RoundTrip(r)
 	if err != nil {
 		return nil, err
 	}

@@ -102,9 +102,9 @@ func TestOpenStreamKeepsTheSlot(t *testing.T) {
 				t.Fatal(err)
 			}
 			defer stream.Body.Close()
-			k := s.keeper()
-			expired := k.Now().Add(10 * time.Second)
-			s.until("the pass and its grace period are over", func() bool { return k.Now().After(expired) })
+			// The edge extends the session from a timer, so the clock must not jump here.
+			expired := s.clock.now().Add(10 * time.Second)
+			s.until("the pass and its grace period are over", func() bool { return s.clock.now().After(expired) })
 			wantSite(t, f.get("/buy/"))
 			stream.Body.Close()
 			s.until("the slot is free", func() bool {
@@ -124,8 +124,7 @@ func TestRenewedPassSurvivesARestart(t *testing.T) {
 	p.ready()
 	f := s.inside()
 	pass := f.cookie("wr_demo_pass")
-	p.stdin.Close()
-	p.cmd.Wait()
+	p.stop()
 	p.start("", config)
 	p.ready()
 	wantSite(t, f.get("/buy/"))

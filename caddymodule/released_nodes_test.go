@@ -138,12 +138,6 @@ func (n *serverProcess) kill() {
 	})
 }
 
-// demoRoom returns the admin API's view of the room demo.
-func (e *edge) demoRoom() map[string]any {
-	e.t.Helper()
-	return e.callAdmin("GET", "/waiting_room/rooms/demo", "").json(e.t)
-}
-
 // postUntilAvailable posts to an endpoint of the room demo, and retries while the room has no reachable owner.
 func (f *fan) postUntilAvailable(endpoint string) (a response) {
 	f.t.Helper()
