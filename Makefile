@@ -141,9 +141,10 @@ bots: postgres build ## Attack a local deployment with and without the bot filte
 	$(GO) build -o bin/bots ./test/bots/cmd
 	bin/bots $(BOTS_FLAGS)
 
-generate: ## Write ledger/db from queries/, ledger/migrations/ and ledger/functions/, and charts/arena.json.
+generate: ## Write ledger/db from queries/, ledger/migrations/ and ledger/functions/; charts/arena.json; the waiting page's minified scripts.
 	$(SQLC) generate
 	$(GO) run ./charts/arena > charts/arena.json
+	$(GO) run ./caddymodule/page/internal/generate caddymodule/page
 
 docs: ## Regenerate the manual's reference pages and its table of API operations.
 	UPDATE=1 $(GO) test -count=1 -run 'TestReference|TestAPIDocNames' . ./stockd/api ./stockd/command ./stockd/config

@@ -51,6 +51,8 @@ var allowed = map[string][]string{
 	"caddymodule/internal/routecheck": {},
 	"caddymodule/internal/roomevents": {"caddymodule/page", "caddymodule/upstream", "room"},
 
+	"caddymodule/page/internal/generate": {},
+
 	"caddymodule/directive": {},
 	"caddymodule/program":   {"caddymodule"},
 	"caddymodule/line": {"caddymodule/botfilter", "caddymodule/page", "caddymodule/upstream", "client", "room",
@@ -403,6 +405,29 @@ func TestHouseImports(t *testing.T) {
 			}
 			if strings.HasPrefix(name, "github.com/caddyserver/caddy") && !strings.HasPrefix(s.dir, "caddymodule") {
 				t.Errorf("%s imports %s: only caddymodule knows Caddy", s.path, name)
+			}
+		}
+	}
+}
+
+// TestHouseEdgeHasNoBundler follows the edge's imports through the project, because every custom Caddy build compiles
+// them.
+func TestHouseEdgeHasNoBundler(t *testing.T) {
+	t.Parallel()
+	all, dirs := sources(t), []string{"caddymodule"}
+	for i := 0; i < len(dirs); i++ {
+		for _, s := range all {
+			if s.isTest || s.dir != dirs[i] {
+				continue
+			}
+			for _, spec := range s.file.Imports {
+				name := strings.Trim(spec.Path.Value, `"`)
+				if dir, ours := strings.CutPrefix(name, "ticketrush/"); ours && !slices.Contains(dirs, dir) {
+					dirs = append(dirs, dir)
+				}
+				if strings.HasPrefix(name, "github.com/evanw/esbuild") {
+					t.Errorf("%s links esbuild into the edge: use it in caddymodule/page/internal/generate instead", s.path)
+				}
 			}
 		}
 	}

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"compress/gzip"
 	"crypto/sha256"
-	"embed"
 	"encoding/base64"
 	"encoding/json"
 	"errors"
@@ -17,12 +16,10 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 
 	"ticketrush/stockd/textfile"
 )
-
-//go:embed static locales
-var embedded embed.FS
 
 // assetTypes maps every file that the page may load to its content type. Other files in an override directory are never
 // served.
@@ -49,7 +46,8 @@ var assetTypes = map[string]string{
 const verifyName = "verify.js"
 
 type asset struct {
-	body, gz    []byte
+	body        []byte
+	gz          func() []byte // compresses on the first call, because visitors load few of the assets
 	contentType string
 	etag        string
 }
@@ -59,7 +57,10 @@ type asset struct {
 // an unknown name.
 func (p *Page) Asset(name string) (body, gz []byte, contentType, etag string, ok bool) {
 	a, ok := p.assets[name]
-	return a.body, a.gz, a.contentType, a.etag, ok
+	if !ok {
+		return nil, nil, "", "", false
+	}
+	return a.body, a.gz(), a.contentType, a.etag, true
 }
 
 // assetPath prefixes an asset's name with the page's version. Modules use relative imports, so a browser never mixes
@@ -135,9 +136,7 @@ func loadAssets(files source, locales map[string]locale) (map[string]asset, erro
 			if err != nil {
 				return nil, fmt.Errorf("encode the messages of %s: %w", lang, err)
 			}
-			if out[name], err = newAsset(fmt.Appendf(nil, "export default %s;\n", text), assetTypes["page.js"]); err != nil {
-				return nil, err
-			}
+			out[name] = newAsset(fmt.Appendf(nil, "export default %s;\n", text), assetTypes["page.js"])
 		}
 	}
 	for name, contentType := range assetTypes {
@@ -145,36 +144,23 @@ func loadAssets(files source, locales map[string]locale) (map[string]asset, erro
 		if err != nil {
 			return nil, fmt.Errorf("read the page's asset %s: %w", name, err)
 		}
-		if out[name], err = newAsset(body, contentType); err != nil {
-			return nil, err
-		}
+		out[name] = newAsset(body, contentType)
 	}
 	return out, nil
 }
 
-func newAsset(body []byte, contentType string) (asset, error) {
-	gz, err := compress(body)
-	if err != nil {
-		return asset{}, err
-	}
+func newAsset(body []byte, contentType string) asset {
 	sum := sha256.Sum256(body)
-	return asset{body: body, gz: gz, contentType: contentType,
-		etag: `W/"` + base64.RawURLEncoding.EncodeToString(sum[:12]) + `"`}, nil
+	return asset{body: body, gz: sync.OnceValue(func() []byte { return compress(body) }), contentType: contentType,
+		etag: `W/"` + base64.RawURLEncoding.EncodeToString(sum[:12]) + `"`}
 }
 
-func compress(body []byte) ([]byte, error) {
+func compress(body []byte) []byte {
 	var b bytes.Buffer
-	w, err := gzip.NewWriterLevel(&b, gzip.BestCompression)
-	if err != nil {
-		return nil, err
-	}
-	if _, err := w.Write(body); err != nil {
-		return nil, err
-	}
-	if err := w.Close(); err != nil {
-		return nil, err
-	}
-	return b.Bytes(), nil
+	w, _ := gzip.NewWriterLevel(&b, gzip.BestCompression) // fails for an unknown level only
+	_, _ = w.Write(body)                                  // writing to memory cannot fail
+	_ = w.Close()
+	return b.Bytes()
 }
 
 // source reads files from the override directory, and falls back to the embedded ones.
@@ -225,14 +211,7 @@ func (s source) read(name string) ([]byte, error) {
 	if name == verifyName {
 		return s.verify, nil
 	}
-	if path.Dir(name) == "." {
-		name = path.Join("static", name)
-	}
-	body, err := embedded.ReadFile(name)
-	if err != nil {
-		return nil, err
-	}
-	return minify(name, body)
+	return readBuiltIn(name)
 }
 
 // decode converts an override file to UTF-8. A locale file that cannot be decoded is an error; other such files are

@@ -53,10 +53,14 @@ type locale map[string]string
 
 func loadLocales(files source) (map[string]locale, error) {
 	out := make(map[string]locale, len(Locales))
+	sources := []source{{}}
+	if files.dir != "" {
+		sources = append(sources, files)
+	}
 	for _, name := range Locales {
 		// An override may be partial, so merge it over the built-in messages.
 		l := locale{}
-		for _, from := range []source{{}, files} {
+		for _, from := range sources {
 			body, err := from.read("locales/" + name + ".json")
 			if err != nil {
 				return nil, fmt.Errorf("read the locale %s: %w", name, err)

@@ -10,6 +10,7 @@ import (
 	"net/url"
 	"slices"
 	"strings"
+	"sync"
 
 	lru "github.com/hashicorp/golang-lru/v2"
 )
@@ -95,16 +96,19 @@ func (d *Data) ticketsMayRunOut() bool {
 	return d.StockLeft != nil && d.Position > 0 && float64(d.Position-1)*max(1, d.TicketsPerPlace) > float64(*d.StockLeft)
 }
 
-// Page holds the parsed template, the locales and the compressed assets. It is read only after New and safe for
+// Page holds the parsed template, the locales and the assets. It is read only after New and safe for
 // concurrent use.
 type Page struct {
-	templates map[string]*template.Template // by language, with the messages inserted
+	templates map[string]lazyTemplate // by language, with the messages inserted
 	locales   map[string]locale
 	assets    map[string]asset
 	inline    inline                            // zero unless the page is bundled
 	version   string                            // hash of all assets
 	rendered  *lru.Cache[cacheKey, *cachedPage] // nil with a custom page.html, which may show any field of Data
 }
+
+// lazyTemplate compiles a template on the first call.
+type lazyTemplate func() (*template.Template, error)
 
 // New loads the page. If overrideDir is not empty, its files replace the embedded ones of the same name. verifyScript
 // is the module verify.js from package draw, which verifies a receipt in the browser.
@@ -121,7 +125,7 @@ func NewBundled(overrideDir string, verifyScript []byte) (*Page, error) {
 }
 
 func load(files source, bundled bool) (*Page, error) {
-	p := &Page{templates: map[string]*template.Template{}}
+	p := &Page{templates: map[string]lazyTemplate{}}
 	var err error
 	if p.locales, err = loadLocales(files); err != nil {
 		return nil, err
@@ -147,9 +151,11 @@ func load(files source, bundled bool) (*Page, error) {
 	}
 	var errs []error
 	for lang, l := range p.locales {
-		t, err := p.compile(string(text), lang, l)
-		errs = append(errs, err)
-		p.templates[lang] = t
+		p.templates[lang] = sync.OnceValues(func() (*template.Template, error) { return p.compile(string(text), lang, l) })
+		if files.dir != "" { // an operator's mistake must fail the configuration, not a visitor's request
+			_, err := p.templates[lang]()
+			errs = append(errs, err)
+		}
 	}
 	return p, errors.Join(errs...)
 }
@@ -225,7 +231,11 @@ func (p *Page) execute(w io.Writer, d Data) error {
 	// response.
 	v.Script = script{Room: d.Room, Title: d.Title(), Base: d.Base, Return: v.Now, FirstPollMs: d.NextPollMs,
 		AgainS: v.NoJSRefreshSeconds, SignIn: d.SignIn, TurnOver: d.TurnOver, Event: d.EventSlug}
-	return p.templates[v.Lang].Execute(w, v)
+	t, err := p.templates[v.Lang]()
+	if err != nil {
+		return err
+	}
+	return t.Execute(w, v)
 }
 
 func (v *view) setTexts(l locale) {
