@@ -169,7 +169,8 @@ const accountShop = `
 
 // Invalid account settings are rejected with a reason, and a rejected reload leaves the running room unchanged.
 func TestAccountsConfiguration(t *testing.T) {
-	e := newEdge(t)
+	t.Parallel()
+	e := newChildEdge(t)
 	good := strings.Replace(accountShop, "KEYS", siteKeysFile(t), 1)
 	changed := func(old, other string) string { return strings.Replace(good, old, other, 1) }
 	bad := map[string]string{
@@ -219,7 +220,8 @@ func TestAccountsConfiguration(t *testing.T) {
 
 // The edge forwards a valid account token to the nodes that can verify it.
 func TestAccountTokenIsForwardedToStockd(t *testing.T) {
-	e := newEdge(t)
+	t.Parallel()
+	e := newChildEdge(t)
 	e.write("internal.key", "a shared secret")
 	api := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		fmt.Fprint(w, r.Header.Get("X-Account-Token"))
@@ -261,7 +263,8 @@ func TestAccountTokenIsForwardedToStockd(t *testing.T) {
 
 // The visitor is already signed in, so a plain sign-in prompt would cause a loop.
 func TestTooNewAccountGetsExplanation(t *testing.T) {
-	e := newEdge(t)
+	t.Parallel()
+	e := newChildEdge(t)
 	site := strings.Replace(accountShop, "KEYS", siteKeysFile(t), 1)
 	for _, since := range []string{"created_at 2026-10-01", "phone_verified 2026-10-02"} {
 		e.mustLoad("", strings.Replace(site, "required", "required\nsince "+since, 1))
@@ -277,7 +280,8 @@ func TestTooNewAccountGetsExplanation(t *testing.T) {
 }
 
 func TestEdgeReloadsChangedAccountKeys(t *testing.T) {
-	e := newEdge(t)
+	t.Parallel()
+	e := newChildEdge(t)
 	path := e.write("rotated.jwks", `{"keys":[{"kty":"oct","k":"`+strings.Repeat("A", 43)+`"}]}`)
 	e.mustLoad("", strings.Replace(accountShop, "KEYS", path, 1))
 	joins := func() bool {

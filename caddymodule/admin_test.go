@@ -15,7 +15,8 @@ import (
 )
 
 func TestAdminAPI(t *testing.T) {
-	e := newEdge(t)
+	t.Parallel()
+	e := newChildEdge(t)
 	e.mustLoad("", shop)
 	f := e.fan()
 	f.enter()
@@ -90,7 +91,8 @@ func TestAdminAPI(t *testing.T) {
 }
 
 func TestSiteCommandHeaders(t *testing.T) {
-	e := newEdge(t)
+	t.Parallel()
+	e := newChildEdge(t)
 	var command atomic.Value
 	command.Store("")
 	site := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -150,7 +152,8 @@ func TestSiteCommandHeaders(t *testing.T) {
 }
 
 func TestStockCounts(t *testing.T) {
-	e := newEdge(t)
+	t.Parallel()
+	e := newChildEdge(t)
 	var requests atomic.Int64
 	var broken atomic.Bool
 	stockd := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -209,7 +212,8 @@ func TestStockCounts(t *testing.T) {
 
 // The edge signs with a configured keys file, which stockd can share, and does not start if the file is unusable.
 func TestKeys(t *testing.T) {
-	e := newEdge(t)
+	t.Parallel()
+	e := newChildEdge(t)
 	text, err := pass.NewKeysFile()
 	if err != nil {
 		t.Fatal(err)

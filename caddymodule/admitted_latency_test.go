@@ -7,11 +7,13 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"time"
 )
 
 // With `rate auto` and `latency`, the rate follows the measured response time of a real site.
 func TestRateFallsWhenSiteIsSlow(t *testing.T) {
-	e := newEdge(t)
+	t.Parallel()
+	e := newChildEdge(t)
 	var slow atomic.Bool
 	gate := make(chan struct{})
 	site := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
@@ -27,16 +29,18 @@ func TestRateFallsWhenSiteIsSlow(t *testing.T) {
 	waiting_room demo {
 		rate auto 5 60
 		latency 300ms
-		max_active 1000
+		max_active 1
 	}
 	reverse_proxy `+strings.TrimPrefix(site.URL, "http://"))
 	in := e.fan()
 	in.enter()
-	rate := func() float64 { return e.callAdmin("GET", "/waiting_room/rooms/demo", "").json(t)["rate"].(float64) }
-	for range 150 {
-		e.fan().join()
-	}
-	e.until("the rate rises while people wait", func() bool { in.get("/x"); return rate() > 5 })
+	rate := func() float64 { return e.demoRoom()["rate"].(float64) }
+	e.fan().join() // waits for the only slot, so the demand lasts
+	e.until("the rate rises while people wait", func() bool {
+		in.get("/x")
+		e.advance(time.Second)
+		return rate() > 5
+	})
 	before := rate()
 	slow.Store(true)
 	var g sync.WaitGroup

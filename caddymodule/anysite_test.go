@@ -142,6 +142,7 @@ func concurrently(n int, f func(i int)) {
 
 // The options queue, renew and release work in a room that stockd owns, and across a crash of the owner.
 func TestAnySiteWithStockdOwner(t *testing.T) {
+	t.Parallel()
 	c, s := newNodes(t, 2), prepareAnySite(t)
 	c.start(0)
 	c.start(1)
@@ -159,7 +160,7 @@ func TestAnySiteWithStockdOwner(t *testing.T) {
 	wantStatus(t, s.browser().get("/buy/"), http.StatusTooManyRequests)
 
 	pass := f.cookie("wr_demo_pass")
-	c.ownerOf(s.edge, "demo").Crash()
+	c.crash(c.ownerOf(s.edge, "demo"))
 	s.until("the next owner has renewed the pass", func() bool {
 		wantSite(t, f.get("/buy/"))
 		return f.cookie("wr_demo_pass") != pass

@@ -9,7 +9,8 @@ import (
 	"strings"
 	"syscall"
 	"testing"
-	"time"
+
+	"ticketrush/internal/testkit"
 )
 
 // fakeNode starts a fake stockd node that serves api, and returns its internal address.
@@ -37,7 +38,7 @@ func TestStreamsEndWhenCaddyExits(t *testing.T) {
 	p := newProcess(t)
 	p.start("grace_period 1h", "stockd /v1/* http://"+internal+" {\n key "+p.write("key", nodesKey)+"\n}\n"+shop)
 	p.ready()
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	ctx, cancel := context.WithTimeout(t.Context(), testkit.Timeout)
 	defer cancel()
 	var streams []io.ReadCloser
 	for _, path := range []string{"/.wr/v1/demo/frontier/stream", "/v1/events/a/availability/stream"} {
@@ -45,7 +46,7 @@ func TestStreamsEndWhenCaddyExits(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		answer, err := http.DefaultClient.Do(r)
+		answer, err := p.fan().client.Do(r)
 		if err != nil {
 			t.Fatal(err)
 		}

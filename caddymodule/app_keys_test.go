@@ -10,7 +10,8 @@ import (
 
 // Passes, places and access codes survive a key rotation, and tokens signed by a withdrawn key are rejected.
 func TestKeyRotation(t *testing.T) {
-	e := newEdge(t)
+	t.Parallel()
+	e := newChildEdge(t)
 	change := func(lines ...string) {
 		t.Helper()
 		e.write("room.keys", strings.Join(lines, ""))
@@ -56,10 +57,11 @@ func TestKeyRotation(t *testing.T) {
 
 // An edge keeps admitting visitors while its keys file is at an earlier or later step of a rotation than the nodes'.
 func TestOverlappingKeyringsAreCompatible(t *testing.T) {
+	t.Parallel()
 	line := func(state string, id byte) string {
 		return fmt.Sprintln(state, id, base64.StdEncoding.EncodeToString(bytes.Repeat([]byte{id}, 32)))
 	}
-	e, c := newEdge(t), newNodes(t, 1)
+	e, c := newChildEdge(t), newNodes(t, 1)
 	c.keys = []byte(line("previous", 1) + line("current", 2))
 	c.start(0)
 	global := c.global(e, "shares")

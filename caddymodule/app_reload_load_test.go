@@ -10,7 +10,8 @@ import (
 
 // Places and passes survive twenty reloads, half of which Caddy rejects, while 500 visitors poll and some are admitted.
 func TestReloadsUnderLoad(t *testing.T) {
-	e := newEdge(t)
+	t.Parallel()
+	e := newChildEdge(t)
 	taken, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -52,7 +53,7 @@ func TestReloadsUnderLoad(t *testing.T) {
 		}
 		g.Wait()
 		inside += slots / reloads
-		if r := e.callAdmin("GET", "/waiting_room/rooms/demo", "").json(t); r["max_active"] != float64(limit) ||
+		if r := e.demoRoom(); r["max_active"] != float64(limit) ||
 			r["inside"] != float64(inside) || r["joined"] != float64(crowd) {
 			t.Errorf("after reload %d, with max_active %d and %d inside: %v", i, limit, inside, r)
 		}

@@ -73,7 +73,7 @@ func (e *edge) loadWithStorage(root, site string) {
 	if !strings.Contains(string(text), was) {
 		e.t.Fatalf("no storage in %s", text)
 	}
-	if err := loadConfig([]byte(strings.Replace(string(text), was, is, 1))); err != nil {
+	if err := e.loadConfig([]byte(strings.Replace(string(text), was, is, 1))); err != nil {
 		e.t.Fatal(err)
 	}
 	e.waitForRoom()
@@ -81,16 +81,15 @@ func (e *edge) loadWithStorage(root, site string) {
 
 // The queue survives reloads, a change of storage and a restart, although each configuration closes its storage.
 func TestQueueSurvivesStorageChange(t *testing.T) {
-	e := newEdge(t)
+	t.Parallel()
+	e := newChildEdge(t)
 	e.loadWithStorage("one", shop)
 	inside, waits := e.fan(), e.fan()
 	inside.enter()
 	place := waits.join().json(t)
 	for i, root := range []string{"one", "two", "two", "one", "stop", "one"} {
 		if root == "stop" {
-			if err := caddy.Stop(); err != nil {
-				t.Fatal(err)
-			}
+			e.stop()
 			continue
 		}
 		e.loadWithStorage(root, shop)
@@ -100,7 +99,7 @@ func TestQueueSurvivesStorageChange(t *testing.T) {
 		if again := waits.join().json(t); again["rank"] != place["rank"] {
 			t.Errorf("%d, storage %s: the place has rank %v, before %v", i, root, again["rank"], place["rank"])
 		}
-		if r := e.callAdmin("GET", "/waiting_room/rooms/demo", "").json(t); r["inside"] != 1.0 {
+		if r := e.demoRoom(); r["inside"] != 1.0 {
 			t.Errorf("%d, storage %s: %v", i, root, r)
 		}
 	}
@@ -109,7 +108,8 @@ func TestQueueSurvivesStorageChange(t *testing.T) {
 
 // Caddy starts its apps in random order, so the test repeats the failing reload.
 func TestRejectedReloadChangesNothing(t *testing.T) {
-	e := newEdge(t)
+	t.Parallel()
+	e := newChildEdge(t)
 	e.mustLoad("", shop)
 	taken, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -121,14 +121,14 @@ func TestRejectedReloadChangesNothing(t *testing.T) {
 		if err := e.load("", other+"\n}\nhttp://"+taken.Addr().String()+" {\nrespond x"); err == nil {
 			t.Fatal("the reload succeeded although its port is in use")
 		}
-		r := e.callAdmin("GET", "/waiting_room/rooms/demo", "").json(t)
+		r := e.demoRoom()
 		if r["max_active"] != 3.0 || r["state"] == "ended" {
 			t.Fatalf("a rejected configuration is in effect: %v", r)
 		}
 	}
 	e.fan().enter()
 	e.mustLoad("", strings.ReplaceAll(shop, "max_active 3", "max_active 7"))
-	if r := e.callAdmin("GET", "/waiting_room/rooms/demo", "").json(t); r["max_active"] != 7.0 {
+	if r := e.demoRoom(); r["max_active"] != 7.0 {
 		t.Errorf("the accepted configuration is not in effect: %v", r)
 	}
 }

@@ -19,6 +19,7 @@ import (
 	"go.uber.org/zap"
 
 	"ticketrush/caddymodule/line"
+	"ticketrush/internal/testkit"
 	"ticketrush/pass"
 	"ticketrush/room"
 	"ticketrush/room/host"
@@ -26,18 +27,16 @@ import (
 
 // A reload preserves an admitted visitor, a queued visitor and a request in flight.
 func TestReloadKeepsPassesAndCounts(t *testing.T) {
-	e := newEdge(t)
+	t.Parallel()
+	e := newChildEdge(t)
 	release, started := make(chan struct{}), make(chan struct{})
-	slow := &http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	slow := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		close(started)
 		<-release
 		_, _ = w.Write([]byte("finished"))
-	})}
-	port := freePort(t)
-	slow.Addr = fmt.Sprintf("127.0.0.1:%d", port)
-	go func() { _ = slow.ListenAndServe() }()
-	t.Cleanup(func() { _ = slow.Close() })
-	site := shop + fmt.Sprintf("\nreverse_proxy /buy/slow 127.0.0.1:%d\n", port)
+	}))
+	defer slow.Close()
+	site := shop + "\nreverse_proxy /buy/slow " + slow.URL
 	e.mustLoad("", site)
 	in, waits := e.fan(), e.fan()
 	in.enter()
@@ -58,7 +57,7 @@ func TestReloadKeepsPassesAndCounts(t *testing.T) {
 	if again := waits.join().json(t); again["rank"] != place["rank"] {
 		t.Errorf("the place after a reload: %v, before %v", again, place)
 	}
-	r := e.callAdmin("GET", "/waiting_room/rooms/demo", "").json(t)
+	r := e.demoRoom()
 	if r["inside"] != 1.0 || r["joined"] != 2.0 || r["max_active"] != 7.0 {
 		t.Errorf("the room after a reload: %v", r)
 	}
@@ -73,7 +72,8 @@ func TestReloadKeepsPassesAndCounts(t *testing.T) {
 
 // Passes and places stay valid when Caddy is restarted on the same storage.
 func TestRestartKeepsPassesAndPlaces(t *testing.T) {
-	e := newEdge(t)
+	t.Parallel()
+	e := newChildEdge(t)
 	e.mustLoad("", shop)
 	in, waits := e.fan(), e.fan()
 	in.enter()
@@ -81,9 +81,7 @@ func TestRestartKeepsPassesAndPlaces(t *testing.T) {
 	if a := e.callAdmin("POST", "/waiting_room/rooms/demo/rate", `{"rate":77}`); a.StatusCode != 200 {
 		t.Fatalf("%d %s", a.StatusCode, a.text)
 	}
-	if err := caddy.Stop(); err != nil {
-		t.Fatal(err)
-	}
+	e.stop()
 	e.mustLoad("", shop)
 	if a := in.get("/buy/"); a.StatusCode != 200 {
 		t.Errorf("the pass after a restart: %d %s", a.StatusCode, a.text)
@@ -94,7 +92,7 @@ func TestRestartKeepsPassesAndPlaces(t *testing.T) {
 	if late := e.fan().join().json(t); late["rank"].(string) <= place["rank"].(string) {
 		t.Errorf("rank %v after %v", late["rank"], place["rank"])
 	}
-	if r := e.callAdmin("GET", "/waiting_room/rooms/demo", "").json(t); r["inside"] != 1.0 ||
+	if r := e.demoRoom(); r["inside"] != 1.0 ||
 		r["joined"] != 3.0 || r["rate"] != 77.0 {
 		t.Errorf("the room after a restart: %v", r)
 	}
@@ -119,7 +117,8 @@ func (e *edge) recoverFromCopy(name string) (left string, r *room.Room, batches 
 
 // Every granted pass can be recovered from a copy of the live storage.
 func TestCrashKeepsPasses(t *testing.T) {
-	e := newEdge(t)
+	t.Parallel()
+	e := newChildEdge(t)
 	e.mustLoad("", shop)
 	tids := map[string]bool{}
 	for range 3 {
@@ -146,38 +145,38 @@ func TestCrashKeepsPasses(t *testing.T) {
 
 // The rate and max_active hold while many visitors claim continuously.
 func TestLimitsHoldUnderConcurrentClaims(t *testing.T) {
-	e := newEdge(t)
+	t.Parallel()
+	e := newChildEdge(t)
 	const rate, limit, crowd = 20, 30, 60
 	settings := strings.NewReplacer("rate 200", fmt.Sprint("rate ", rate), "max_active 3",
 		fmt.Sprint("max_active ", limit), "pass 1m", "pass 10m")
 	e.mustLoad("", settings.Replace(shop))
 	var inside atomic.Int64
 	began := time.Now()
-	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
-	defer cancel()
 	var g sync.WaitGroup
 	for range crowd {
 		f := e.fan()
 		g.Go(func() {
 			f.join()
 			// Visitors who are still waiting when the last slot is taken claim once more.
-			for full := false; !full && ctx.Err() == nil; {
-				full = inside.Load() >= limit
-				if a := f.claim(); a.StatusCode == http.StatusCreated {
-					n := inside.Add(1)
-					if allowed := int64(rate/2 + rate*time.Since(began).Seconds() + 1); n > allowed {
-						t.Errorf("%d passes after %v, at %d a second", n, time.Since(began), rate)
-					}
-					return
+			f.until("the room is full", func() bool {
+				full := inside.Load() >= limit
+				if f.claim().StatusCode != http.StatusCreated {
+					return full
 				}
-			}
+				// The rate is an upper bound, so a slow machine cannot exceed it.
+				if n := inside.Add(1); n > int64(rate/2+rate*time.Since(began).Seconds()+1) {
+					t.Errorf("%d passes after %v, at %d a second", n, time.Since(began), rate)
+				}
+				return true
+			})
 		})
 	}
 	g.Wait()
 	if n := inside.Load(); n != limit {
 		t.Errorf("%d are inside, max_active is %d and %d came", n, limit, crowd)
 	}
-	if r := e.callAdmin("GET", "/waiting_room/rooms/demo", "").json(t); r["inside"] != float64(limit) {
+	if r := e.demoRoom(); r["inside"] != float64(limit) {
 		t.Errorf("%v", r)
 	}
 }
@@ -185,13 +184,15 @@ func TestLimitsHoldUnderConcurrentClaims(t *testing.T) {
 // failingStorage is a storage whose writes fail while broken is set.
 type failingStorage struct {
 	certmagic.Storage
-	broken atomic.Bool
+	broken   atomic.Bool
+	failures atomic.Int64
 }
 
 var errBroken = errors.New("the disk is full")
 
 func (b *failingStorage) Store(ctx context.Context, key string, value []byte) error {
 	if b.broken.Load() {
+		b.failures.Add(1)
 		return errBroken
 	}
 	return b.Storage.Store(ctx, key, value)
@@ -213,28 +214,25 @@ func TestPassIsGrantedOnlyWhenDurable(t *testing.T) {
 	k.Start(line.RoomConfig{Settings: room.Settings{Rate: 100}.WithDefaults(), Storage: storage}, keys, zap.NewNop())
 	h := &Handler{Room: "brittle", keeper: k, shared: &sharedRoom{}, names: newCookieNames("brittle", ""),
 		Place: caddy.Duration(time.Hour)}
-	var v visit
-	for v.place == "" {
-		if v, err = h.joinQueue(httptest.NewRequestWithContext(t.Context(), "POST", "/", nil), visit{},
-			&input{}); err != nil &&
-			!errors.Is(err, room.ErrAway) {
-			t.Fatal(err)
-		}
+	k.Refresh(t.Context())
+	v, err := h.joinQueue(httptest.NewRequestWithContext(t.Context(), "POST", "/", nil), visit{}, &input{})
+	if err != nil {
+		t.Fatal(err)
 	}
+	testkit.Until(t, "the visitor is called", func() bool { return h.queueStatus(v).Standing == room.StandingEligible })
 	storage.broken.Store(true)
-	ctx, cancel := context.WithTimeout(t.Context(), 700*time.Millisecond)
-	defer cancel()
-	for ctx.Err() == nil {
-		if _, granted, err := h.claim(ctx, &v); granted && err == nil {
+	for storage.failures.Load() < 3 {
+		ctx, cancel := context.WithTimeout(t.Context(), 2*room.TickEvery)
+		_, granted, err := h.claim(ctx, &v)
+		if cancel(); granted && err == nil {
 			t.Fatal("a pass was granted without being stored")
 		}
 	}
 	storage.broken.Store(false)
-	for granted := false; !granted; {
-		if _, granted, err = h.claim(t.Context(), &v); err != nil {
-			t.Fatal(err)
-		}
-	}
+	testkit.Until(t, "a claim is granted", func() bool {
+		_, granted, err := h.claim(t.Context(), &v)
+		return granted && err == nil
+	})
 	if err := k.Destruct(); err != nil {
 		t.Fatal(err)
 	}
@@ -249,25 +247,30 @@ func TestPassIsGrantedOnlyWhenDurable(t *testing.T) {
 
 // A pass stops working when it expires, and its slot is reused only after the grace period.
 func TestExpiredPassFreesSlot(t *testing.T) {
-	e := newEdge(t)
-	e.mustLoad("", strings.NewReplacer("pass 1m", "pass 1s", "max_active 3", "max_active 1").Replace(shop))
+	t.Parallel()
+	e := newChildEdge(t)
+	e.mustLoad("", strings.NewReplacer("grace 1s", "grace 10m", "pass 1m", "pass 10m", "max_active 3", "max_active 1").
+		Replace(shop))
 	f, next := e.fan(), e.fan()
-	f.join()
+	passed := f.enter()["pass"]
 	next.join()
-	var passed string
-	e.until("a claim finds no slot free", func() bool {
-		began := time.Now()
-		passed = f.enter()["pass"].(string)
-		a := next.claim()
-		// the pass TTL plus the grace period; a slow machine retries
-		if a.StatusCode == http.StatusCreated && time.Since(began) < 2*time.Second {
-			t.Fatalf("a visitor was admitted after %v, while the slot was still taken", time.Since(began))
+	wantQueued := func(when string) {
+		t.Helper()
+		// Without the call, the claim would be rejected even if the slot were free.
+		wantStatus(t, e.callAdmin("POST", "/waiting_room/rooms/demo/frontier", `{"open":1}`), http.StatusOK)
+		e.until("the next visitor is called", func() bool {
+			return next.get("/.wr/v1/demo/place").json(t)["state"] == "eligible"
+		})
+		if a := next.claim(); a.StatusCode != http.StatusAccepted || a.Header.Get("Retry-After") == "" {
+			t.Fatalf("a claim %s: %d %s", when, a.StatusCode, a.text)
 		}
-		return a.StatusCode == http.StatusAccepted && a.Header.Get("Retry-After") != ""
-	})
-	e.until("the pass has ended", func() bool {
-		return e.fan().do("GET", "/buy/", "", "Authorization", "WaitingRoom "+passed).StatusCode == http.StatusTooManyRequests
-	})
+	}
+	e.advance(5 * time.Minute)
+	wantQueued("while the pass is valid")
+	e.advance(10 * time.Minute)
+	wantStatus(t, e.fan().do("GET", "/buy/", "", bearer(passed)...), http.StatusTooManyRequests)
+	wantQueued("during the grace period")
+	e.advance(6 * time.Minute)
 	next.enter()
 	if a := next.get("/buy/"); a.StatusCode != 200 {
 		t.Errorf("the next visitor: %d", a.StatusCode)

@@ -8,8 +8,6 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-
-	"github.com/caddyserver/caddy/v2/caddyconfig"
 )
 
 var update = flag.Bool("update", false, "rewrite the golden files of TestAdapt")
@@ -27,8 +25,7 @@ func TestAdapt(t *testing.T) {
 			t.Fatal(err)
 		}
 		input, want, _ := strings.Cut(string(text), "----------\n")
-		out, warnings, err := caddyconfig.GetAdapter("caddyfile").Adapt([]byte(input),
-			map[string]any{"filename": "Caddyfile"})
+		out, warnings, err := adaptCaddyfile(input)
 		if err != nil || len(warnings) > 0 {
 			t.Errorf("%s: %v %v", file, warnings, err)
 			continue
@@ -160,7 +157,7 @@ func TestCaddyfileErrors(t *testing.T) {
 		"admitted without room":  {"localhost\n@in admitted\nrespond @in x", "wrong argument count"},
 		"admitted with too much": {"localhost\n@in admitted a b\nrespond @in x", "wrong argument count"},
 	} {
-		_, _, err := caddyconfig.GetAdapter("caddyfile").Adapt([]byte(c.text+"\n"), map[string]any{"filename": "Caddyfile"})
+		_, _, err := adaptCaddyfile(c.text + "\n")
 		if err == nil || !strings.Contains(strings.ToLower(err.Error()), strings.ToLower(c.want)) {
 			t.Errorf("%s: %v, want %q", name, err, c.want)
 		}
@@ -169,7 +166,8 @@ func TestCaddyfileErrors(t *testing.T) {
 
 // These configurations adapt to JSON, but fail to load.
 func TestBadConfigurations(t *testing.T) {
-	e := newEdge(t)
+	t.Parallel()
+	e := newChildEdge(t)
 	for name, c := range map[string]struct{ site, want string }{
 		"two settings": {"waiting_room demo {\n rate 1\n}\n route {\n waiting_room demo {\n rate 2\n}\n}",
 			"configured twice with different settings"},

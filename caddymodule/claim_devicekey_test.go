@@ -77,7 +77,8 @@ func wantProblem(t *testing.T, what string, a response, status int, kind string)
 
 // A copy of a bound place's cookie cannot claim a pass, rebind the place, or end the owner's session.
 func TestBoundPlaceRequiresDeviceSignature(t *testing.T) {
-	e := newEdge(t)
+	t.Parallel()
+	e := newChildEdge(t)
 	e.mustLoad("", shop)
 	ada, own, thief := e.fan(), newBrowser(t), newBrowser(t)
 	ada.navigate("/buy/") // issues an unbound place
@@ -148,7 +149,8 @@ func TestBoundPlaceRequiresDeviceSignature(t *testing.T) {
 
 // A browser that lost its cookie, or joins twice concurrently, gets the same place.
 func TestSameKeyGetsSamePlace(t *testing.T) {
-	e := newEdge(t)
+	t.Parallel()
+	e := newChildEdge(t)
 	e.mustLoad("", shop)
 	b := newBrowser(t)
 	one, two := e.fan().joinWith(b).json(t), e.fan().joinWith(b).json(t)
@@ -162,7 +164,8 @@ func TestSameKeyGetsSamePlace(t *testing.T) {
 
 // A navigation in the lobby issues no place, so opening the page twice does not enter the draw twice.
 func TestLobbyNavigationIssuesNoPlace(t *testing.T) {
-	e := newEdge(t)
+	t.Parallel()
+	e := newChildEdge(t)
 	e.mustLoad("", strings.Replace(shop, "rate 200",
 		"rate 200\n\t\topens "+time.Now().Add(time.Hour).UTC().Format(time.RFC3339), 1))
 	f, b := e.fan(), newBrowser(t)
@@ -184,7 +187,8 @@ func TestLobbyNavigationIssuesNoPlace(t *testing.T) {
 }
 
 func TestBadDeviceKeys(t *testing.T) {
-	e := newEdge(t)
+	t.Parallel()
+	e := newChildEdge(t)
 	e.mustLoad("", shop)
 	good := newBrowser(t)
 	raw, err := base64.RawURLEncoding.DecodeString(good.text)

@@ -11,7 +11,8 @@ import (
 
 // The edge that ended a pass rejects it, and any copy of it, from the very next request.
 func TestEndedPassIsRejectedImmediately(t *testing.T) {
-	e := newEdge(t)
+	t.Parallel()
+	e := newChildEdge(t)
 	var command atomic.Value
 	command.Store("")
 	site := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {

@@ -4,14 +4,16 @@ import (
 	"net/http"
 	"strings"
 	"testing"
+	"time"
 )
 
 // Once others wait, an admitted visitor is told when the turn ends and can request more time. Afterwards the visitor is
 // queued behind the others.
 func TestTurnEndsWhileOthersWait(t *testing.T) {
-	e := newEdge(t)
+	t.Parallel()
+	e := newChildEdge(t)
 	e.mustLoad("", "waiting_room demo {\n protect /buy/*\n rate 200\n max_active 1\n"+
-		" pass 2s\n stay 2s\n grace 1ms\n}\nrespond ok")
+		" pass 1m\n stay 2m\n grace 1ms\n}\nrespond ok")
 	first, second := e.fan(), e.fan()
 	if s := first.enter()["turn_s"]; s != nil {
 		t.Errorf("no visitor waits, but the turn ends in %v s", s)
@@ -19,11 +21,11 @@ func TestTurnEndsWhileOthersWait(t *testing.T) {
 	second.join()
 	renew := func(body string) response { return first.do("POST", "/.wr/v1/demo/renew", body) }
 	e.until("the turn has an end", func() bool {
-		a := renew("{}")
-		s, _ := a.json(t)["turn_s"].(float64)
-		return a.StatusCode == http.StatusConflict || s > 0 && s <= 2
+		s, _ := renew("{}").json(t)["turn_s"].(float64)
+		return s > 0 && s <= 120
 	})
 	e.until("the second visitor is admitted, and the first is queued", func() bool {
+		e.advance(5 * time.Second) // after a larger step the room would forget that a visitor waits
 		a := first.claim()
 		if a.StatusCode == http.StatusCreated && renew("{}").StatusCode != http.StatusOK {
 			return false

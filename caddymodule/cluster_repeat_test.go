@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"ticketrush/room"
 	"ticketrush/room/openlog"
 )
 
@@ -45,19 +46,19 @@ func TestRepeatingSaleStartsNewEdition(t *testing.T) {
 	p := &edgePair{t: t, nodes: newNodes(t, 2), a: newProcess(t), b: newProcess(t)}
 	p.nodes.start(0)
 	p.nodes.start(1)
-	opens := time.Now().Add(20 * time.Second).UTC().Truncate(time.Millisecond)
-	const sale, lobby = 10 * time.Second, time.Minute
-	site := strings.Replace(shared, "rate 200",
-		fmt.Sprintf("rate 200\n\t\topens %s\n\t\tlobby %s\n\t\tends %s\n\t\tevery %s",
-			opens.Format(time.RFC3339Nano), lobby, opens.Add(sale).Format(time.RFC3339Nano), lobby+sale), 1)
+	opens := time.Now().Add(30 * time.Minute).UTC().Truncate(time.Millisecond)
+	site := strings.Replace(shared, "rate 200", fmt.Sprintf("rate 200\nopens %s\nlobby 1h\nends %s\nevery 2h",
+		opens.Format(time.RFC3339Nano), opens.Add(time.Hour).Format(time.RFC3339Nano)), 1)
 	p.a.start(p.nodes.global(p.a.edge, "a"), site)
 	p.b.start(p.nodes.global(p.b.edge, "b"), site)
 	p.a.ready()
 	p.b.ready()
 
 	first := p.a.inDraw()
+	opens = time.Now().UTC().Truncate(time.Millisecond)
+	p.nodes.reschedule(p.a.edge, func(s *room.Settings) { s.OpensAt, s.EndsAt = opens, opens.Add(time.Hour) })
 	p.untilBoth("the first sale is open", func(e *process) bool { return e.document()["state"] == "open" })
-	next := opens.Add(lobby + sale).Format("2006-01-02T15:04:05")
+	next := opens.Add(2 * time.Hour).Format("2006-01-02T15:04:05")
 	if d := p.b.document(); !strings.HasPrefix(fmt.Sprint(d["next_at"]), next) {
 		t.Errorf("the next sale is announced for %v, want %s", d["next_at"], next)
 	}
@@ -66,6 +67,10 @@ func TestRepeatingSaleStartsNewEdition(t *testing.T) {
 	p.untilBoth("the pass is good", inside)
 	before := p.a.document()
 
+	// The sale is cut short, and the lobby before the next one lengthened.
+	p.nodes.reschedule(p.a.edge, func(s *room.Settings) {
+		s.EndsAt, s.Lobby = opens.Add(time.Millisecond), s.Every-time.Millisecond
+	})
 	p.untilBoth("the next lobby is open", func(e *process) bool { return e.document()["state"] == "lobby" })
 	if d := p.a.document(); d["edition"] != before["edition"].(float64)+1 || d["commitment"] == before["commitment"] ||
 		!strings.HasPrefix(fmt.Sprint(d["opens_at"]), next) {
@@ -78,7 +83,7 @@ func TestRepeatingSaleStartsNewEdition(t *testing.T) {
 	second := p.b.inDraw()
 	p.a.until("the owner has counted the place", func() bool { return p.a.document()["lobby"] == 1.0 })
 	owner, told := p.nodes.ownerOf(p.a.edge, "demo"), p.a.document()
-	owner.Crash()
+	p.nodes.crash(owner)
 	if p.nodes.ownerOf(p.a.edge, "demo") == owner {
 		t.Fatal("the dead node owns the room")
 	}
@@ -129,7 +134,7 @@ func TestPassthroughAtStockd(t *testing.T) {
 	must(p.a, "passthrough")
 	p.untilBoth("every visitor is let through", through)
 	for _, n := range p.nodes.all {
-		n.Crash()
+		p.nodes.crash(n)
 	}
 	p.untilBoth("the owner is reported unavailable", func(e *process) bool { return e.state()["ready"] == false })
 	for _, e := range []*process{p.a, p.b} {

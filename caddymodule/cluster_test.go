@@ -6,7 +6,6 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"time"
 )
 
 const shared = `
@@ -79,7 +78,7 @@ func (p *process) place() string {
 
 func (p *process) state() map[string]any {
 	p.t.Helper()
-	return p.callAdmin("GET", "/waiting_room/rooms/demo", "").json(p.t)
+	return p.demoRoom()
 }
 
 // crowd lets n visitors join and claim at alternating edges, until limit are admitted and each of the others has been
@@ -92,21 +91,20 @@ func (p *edgePair) crowd(n, limit, times int) (passes []string) {
 	for i := range n {
 		work.Go(func() {
 			place := edges[i%2].place()
-			for refused := 0; refused < times; {
+			refused := 0
+			p.a.until("the visitor is admitted, or the room is full", func() bool {
 				a := edges[(i+refused)%2].claimAt(place)
 				mu.Lock()
-				full := len(passes) >= limit
+				defer mu.Unlock()
 				if a.StatusCode == http.StatusCreated {
 					passes = append(passes, a.json(p.t)["pass"].(string))
+					return true
 				}
-				mu.Unlock()
-				if a.StatusCode == http.StatusCreated {
-					return
-				}
-				if full {
+				if len(passes) >= limit {
 					refused++
 				}
-			}
+				return refused == times
+			})
 		})
 	}
 	work.Wait()
@@ -214,10 +212,8 @@ func checkAdminChangesPropagate(t *testing.T, p *edgePair) {
 		func() bool { return a.claimAt(place).StatusCode == http.StatusUnauthorized })
 }
 
-// checkFrontierPropagates advances the frontier manually and logs when each edge shows it. The target is 500 ms, but
-// the test does not enforce it, because the machine may be busy.
+// checkFrontierPropagates advances the frontier manually at one edge, and observes it at both.
 func checkFrontierPropagates(t *testing.T, p *edgePair) {
-	edges := []*process{p.a, p.b}
 	passes := p.crowd(4, 4, 1) // the room is full, so only the admin API moves the frontier
 	if len(passes) != 4 {
 		t.Fatalf("%d of 4 are inside", len(passes))
@@ -230,30 +226,13 @@ func checkFrontierPropagates(t *testing.T, p *edgePair) {
 		return e.fan().get("/.wr/v1/demo/frontier").json(t)["frontier"].(map[string]any)["main"]
 	}
 	for range 4 {
-		var moved [2]time.Time
-		before := frontier(p.a)
+		var before any
 		p.b.until("the edges agree on the frontier before", func() bool {
 			before = frontier(p.a)
 			return frontier(p.b) == before
 		})
-		began := time.Now()
-		opened := make(chan response, 1)
-		go func() {
-			opened <- p.a.callAdmin("POST", "/waiting_room/rooms/demo/frontier", `{"open":3,"reason":"a test"}`)
-		}()
-		p.a.until("both edges show the move", func() bool {
-			for i, e := range edges {
-				if moved[i].IsZero() && frontier(e) != before {
-					moved[i] = time.Now()
-				}
-			}
-			return !moved[0].IsZero() && !moved[1].IsZero()
-		})
-		if got := <-opened; got.StatusCode != 200 {
-			t.Fatalf("open: %d %s", got.StatusCode, got.text)
-		}
-		t.Logf("the edges showed the new frontier after %v and %v",
-			moved[0].Sub(began).Round(time.Millisecond), moved[1].Sub(began).Round(time.Millisecond))
+		wantStatus(t, p.a.callAdmin("POST", "/waiting_room/rooms/demo/frontier", `{"open":3,"reason":"a test"}`), 200)
+		p.untilBoth("the edge shows the move", func(e *process) bool { return frontier(e) != before })
 	}
 }
 
@@ -298,7 +277,7 @@ func TestRoomSurvivesOwnerFailure(t *testing.T) {
 	known := func() bool { return a.state()["joined"].(float64) >= 7 }
 	a.until("the owner knows seven places", known)
 	owner := p.nodes.ownerOf(a.edge, "demo")
-	owner.Crash()
+	p.nodes.crash(owner)
 	// The page and the frontier document are served without an owner.
 	for _, e := range []*process{a, b} {
 		if got := e.fan().navigate("/buy/"); got.StatusCode != 202 && got.StatusCode != 503 ||
@@ -336,22 +315,24 @@ func TestRoomSurvivesOwnerFailure(t *testing.T) {
 
 	// With all nodes down, no pass is granted, but existing passes still work.
 	last := b.place()
-	p.nodes.ownerOf(a.edge, "demo").Crash()
+	p.nodes.crash(p.nodes.ownerOf(a.edge, "demo"))
+	var change sync.WaitGroup // it waits for its timeout, meanwhile the test continues
+	defer change.Wait()
+	change.Go(func() {
+		if got := a.callAdmin("POST", "/waiting_room/rooms/demo/pause",
+			`{"reason":"nobody hears it"}`); got.StatusCode != http.StatusServiceUnavailable {
+			t.Errorf("a change with all nodes down: %d %s", got.StatusCode, got.text)
+		}
+	})
 	if got := b.claimAt(last); got.StatusCode != http.StatusServiceUnavailable {
 		t.Errorf("a claim with all nodes down: %d %s", got.StatusCode, got.text)
-	}
-	if got := a.callAdmin("POST", "/waiting_room/rooms/demo/pause",
-		`{"reason":"nobody hears it"}`); got.StatusCode != http.StatusServiceUnavailable {
-		t.Errorf("a change with all nodes down: %d %s", got.StatusCode, got.text)
 	}
 	if got := a.fan().do("GET", "/buy/", "", bearer(passes[2])...); got.text != "the shop" {
 		t.Errorf("a pass with all nodes down: %d", got.StatusCode)
 	}
 	a.until("the admin API reports the error",
 		func() bool { s := a.state(); return s["ready"] == false && s["error"] != "" })
-	if n := a.logged("the room's owner is unreachable"); n == 0 {
-		t.Error("the outage was not logged")
-	}
+	a.until("the outage is logged", func() bool { return a.logged("the room's owner is unreachable") > 0 })
 	if got := a.fan().get("/.wr/v1/demo/frontier"); got.StatusCode != 200 {
 		t.Errorf("the frontier with all nodes down: %d", got.StatusCode)
 	}
@@ -383,24 +364,25 @@ func TestEdgeStartsBeforeOwner(t *testing.T) {
 
 // A reload moves a room from a standalone edge to stockd, and reloads with invalid stockd settings are rejected.
 func TestReloadMovesRoomToStockd(t *testing.T) {
+	t.Parallel()
 	c := newNodes(t, 1)
 	c.start(0)
-	e := newEdge(t)
+	e := newChildEdge(t)
 	keys := e.write("room.keys", string(c.keys))
 	e.mustLoad("waiting_room {\n keys "+keys+"\n }", shared)
 	e.fan().enter()
-	if got := e.callAdmin("GET", "/waiting_room/rooms/demo", "").json(t); got["owner"] != "edge" {
+	if got := e.demoRoom(); got["owner"] != "edge" {
 		t.Errorf("alone: %v", got)
 	}
 	e.mustLoad(c.global(e, "moved"), shared)
 	e.until("stockd owns the room", func() bool {
-		s := e.callAdmin("GET", "/waiting_room/rooms/demo", "").json(t)
+		s := e.demoRoom()
 		return s["owner"] == "stockd" && s["ready"] == true
 	})
 	f := e.fan()
 	f.enter()
 	e.mustLoad(c.global(e, "moved"), shared) // the room stays where it is
-	if got := e.callAdmin("GET", "/waiting_room/rooms/demo", "").json(t); got["inside"] != 1.0 {
+	if got := e.demoRoom(); got["inside"] != 1.0 {
 		t.Errorf("after a reload: %v", got)
 	}
 	if got := f.get("/buy/"); got.text != "the shop" {

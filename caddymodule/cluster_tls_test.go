@@ -11,7 +11,8 @@ import (
 
 // An edge can use a room whose owner accepts only TLS.
 func TestOwnerConnectionOverTLS(t *testing.T) {
-	e, c := newEdge(t), newNodes(t, 2)
+	t.Parallel()
+	e, c := newChildEdge(t), newNodes(t, 2)
 	secret, public, _, err := transit.NewAuthority(time.Hour)
 	if err != nil {
 		t.Fatal(err)

@@ -6,7 +6,8 @@ import (
 )
 
 func TestSiteReceivesTheFirstReferrer(t *testing.T) {
-	e := newEdge(t)
+	t.Parallel()
+	e := newChildEdge(t)
 	e.mustLoad("", "waiting_room demo {\n protect /buy/*\n rate 200\n}\nrespond \"from={header.X-Wr-Referrer}\"")
 	const news = "https://news.example/a;b,c?q=%22x%22&r=1+2"
 	for name, c := range map[string]struct {

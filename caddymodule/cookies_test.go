@@ -16,7 +16,8 @@ import (
 
 // A place from one host is valid at another host of cookie_domain, and hosts outside the domain are rejected.
 func TestOneRoomOverSeveralHosts(t *testing.T) {
-	e := newEdge(t)
+	t.Parallel()
+	e := newChildEdge(t)
 	port := e.http[strings.LastIndex(e.http, ":"):]
 	hosts := "http://www.shop.localhost" + port + ", http://tickets.shop.localhost" + port + ", http://shop.localhost" +
 		port + ", http://other.localhost" + port
@@ -24,7 +25,7 @@ func TestOneRoomOverSeveralHosts(t *testing.T) {
 	text, err := e.adapt(strings.Replace(globals, "%s", "", 1) + hosts + " {\n" + site +
 		"\n}\nHTTP {\n waiting_room demo\n}\n")
 	if err == nil {
-		err = loadConfig(text)
+		err = e.loadConfig(text)
 	}
 	if err != nil {
 		t.Fatal(err)

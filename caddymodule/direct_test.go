@@ -12,6 +12,7 @@ var formHeaders = []string{"Content-Type", "application/x-www-form-urlencoded", 
 	"Sec-Fetch-Mode", "navigate", "Sec-Fetch-Dest", "document"}
 
 func TestFirstRequestsReachAQuietSite(t *testing.T) {
+	t.Parallel()
 	s := newAnySite(t, "rate 1000;queue when_full")
 	for want, send := range map[string]func(*fan) response{
 		"GET /buy/?a=1 ":        func(f *fan) response { return f.navigate("/buy/?a=1") },
@@ -40,6 +41,7 @@ func TestFirstRequestsReachAQuietSite(t *testing.T) {
 }
 
 func TestSixClientsEnterARoomOfSix(t *testing.T) {
+	t.Parallel()
 	s := newAnySite(t, "rate 10;max_active 6;queue when_full")
 	upload := strings.Repeat("x", 4<<20)
 	concurrently(6, func(i int) {
@@ -53,8 +55,10 @@ func TestSixClientsEnterARoomOfSix(t *testing.T) {
 }
 
 func TestCookielessClientsCannotFillTheRoom(t *testing.T) {
+	t.Parallel()
 	for _, filter := range []string{"on", "off"} {
 		t.Run("filter "+filter, func(t *testing.T) {
+			t.Parallel()
 			s := newAnySite(t, "rate 1000;max_active 20;queue when_full;filter "+filter)
 			reached := 0
 			for i := range 200 {
@@ -86,6 +90,7 @@ func TestCookielessClientsCannotFillTheRoom(t *testing.T) {
 }
 
 func TestNewcomerDoesNotOvertakeTheQueue(t *testing.T) {
+	t.Parallel()
 	s := newAnySite(t, "max_active 1;grace 1s;queue when_full")
 	first, waiting := s.inside(), s.browser()
 	wantStatus(t, waiting.navigate("/buy/"), http.StatusAccepted)
@@ -99,6 +104,7 @@ func TestNewcomerDoesNotOvertakeTheQueue(t *testing.T) {
 }
 
 func TestReturningVisitor(t *testing.T) {
+	t.Parallel()
 	s := newAnySite(t, "max_active 1;pass 1m;queue when_full")
 	f := s.inside()
 	tid := f.get("/buy/").Header.Get("Site-Tid")
@@ -121,6 +127,7 @@ func TestReturningVisitor(t *testing.T) {
 }
 
 func TestPositionStaysWhenThePlaceSettles(t *testing.T) {
+	t.Parallel()
 	s := newAnySite(t, "max_active 1;queue when_full")
 	s.inside()
 	s.waiter()
@@ -133,6 +140,7 @@ func TestPositionStaysWhenThePlaceSettles(t *testing.T) {
 }
 
 func TestCopiedCookiesDoNotGetTheSession(t *testing.T) {
+	t.Parallel()
 	s := newAnySite(t, "rate 1000;queue when_full")
 	copied := func(name, value string) response { return s.fan().do("GET", "/buy/", "", "Cookie", name+"="+value) }
 	bound := s.browser().do("POST", "/.wr/v1/demo/join", `{"key":"`+newBrowser(t).text+`"}`).json(t)
@@ -147,6 +155,7 @@ func TestCopiedCookiesDoNotGetTheSession(t *testing.T) {
 }
 
 func TestBotFilterLimitsDirectAdmission(t *testing.T) {
+	t.Parallel()
 	s := newAnySite(t, "rate 1000;max_active 6;queue when_full;places 2;suspect script {\nheader User-Agent script\n}")
 	wantStatus(t, s.browser().do("GET", "/buy/", "", "User-Agent", "script"), http.StatusTooManyRequests)
 	visit := func(address string) bool {
@@ -165,6 +174,7 @@ func TestBotFilterLimitsDirectAdmission(t *testing.T) {
 }
 
 func TestDirectAdmissionNeedsRequiredAccount(t *testing.T) {
+	t.Parallel()
 	s := newAnySite(t, "rate 1000;queue when_full;accounts "+siteKeysFile(t)+" {\nrequired\nsign_in /login\n}")
 	s.advance(24*time.Hour - time.Second) // account tokens have the real time
 	wantStatus(t, s.browser().get("/buy/"), http.StatusTooManyRequests)
@@ -180,6 +190,7 @@ func TestDirectAdmissionNeedsRequiredAccount(t *testing.T) {
 }
 
 func TestDirectRequestDoesNotSatisfyTheGate(t *testing.T) {
+	t.Parallel()
 	s := prepareAnySite(t)
 	c := newNodes(t, 1)
 	c.start(0)
@@ -194,12 +205,13 @@ func TestDirectRequestDoesNotSatisfyTheGate(t *testing.T) {
 		}
 		return f.cookie("wr_demo_pass") != ""
 	})
-	if a := f.do("POST", "/v1/events/x/holds", "{}"); a.StatusCode == http.StatusForbidden {
+	if a := f.do("POST", "/v1/events/x/holds", "{}"); a.StatusCode != apiStatus {
 		t.Errorf("with the pass presented: %d %s", a.StatusCode, a.text)
 	}
 }
 
 func TestSpeculativeRequestsTakeNoSlot(t *testing.T) {
+	t.Parallel()
 	s := newAnySite(t, "queue when_full")
 	wantStatus(t, s.browser().do("GET", "/buy/", "", "Accept", "text/html", "Sec-Purpose", "prefetch"),
 		http.StatusServiceUnavailable)
@@ -210,6 +222,7 @@ func TestSpeculativeRequestsTakeNoSlot(t *testing.T) {
 }
 
 func TestRevokedVisitorIsNotAdmittedDirectly(t *testing.T) {
+	t.Parallel()
 	s := prepareAnySite(t)
 	s.mustLoad("", "header /buy/revoke Wr-Command revoke\n"+s.config("queue when_full"))
 	f := s.inside()
@@ -218,6 +231,7 @@ func TestRevokedVisitorIsNotAdmittedDirectly(t *testing.T) {
 }
 
 func TestEnterRedirectsOnlyWithinTheSite(t *testing.T) {
+	t.Parallel()
 	s := newAnySite(t, "queue when_full")
 	f := s.fan()
 	f.join()
@@ -229,6 +243,7 @@ func TestEnterRedirectsOnlyWithinTheSite(t *testing.T) {
 }
 
 func TestShadowModeAdmitsDirectly(t *testing.T) {
+	t.Parallel()
 	s := newAnySite(t, "max_active 2;queue when_full;mode shadow")
 	for range 3 {
 		s.inside()

@@ -8,8 +8,9 @@ import (
 )
 
 func TestOriginsMayUseTheRoom(t *testing.T) {
+	t.Parallel()
 	const allowed, other = "https://www.example.com", "https://blog.example.com"
-	e := newEdge(t)
+	e := newChildEdge(t)
 	e.mustLoad("", shopAbout("origins http://localhost:3000 "+allowed))
 	for _, c := range []struct {
 		method, path         string

@@ -27,7 +27,7 @@ func TestLocalPassthroughWhileOwnerIsUnreachable(t *testing.T) {
 	p.awaitHealth("", http.StatusOK)
 	inside := s.inside()
 
-	c.ownerOf(p.edge, "demo").Crash()
+	c.crash(c.ownerOf(p.edge, "demo"))
 	p.awaitHealth("", http.StatusServiceUnavailable)
 	p.awaitHealth("?owner=optional", http.StatusOK)
 	wantSite(t, inside.get("/buy/"))
@@ -100,6 +100,12 @@ func TestStandbyEdgeTakesOver(t *testing.T) {
 	}
 	awaitGauge("1")
 	active.kill()
+	// Caddy's file storage takes over a lock that has not been refreshed for ten seconds.
+	const lock, longAgo = "storage/locks/waiting_room_demo.lock", "2020-01-01T00:00:00Z"
+	if err := os.Rename(active.write("stale.lock", `{"created":"`+longAgo+`","updated":"`+longAgo+`"}`),
+		filepath.Join(active.dir, lock)); err != nil {
+		t.Fatal(err)
+	}
 	standby.awaitHealth("", http.StatusOK)
 	awaitGauge("0")
 	f.edge = standby.edge // cookies do not depend on the port

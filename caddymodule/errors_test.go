@@ -7,7 +7,8 @@ import (
 
 // handle_errors can replace the room's rejections. Those that it does not handle remain problem documents.
 func TestHandleErrorsReceivesRejections(t *testing.T) {
-	e := newEdge(t)
+	t.Parallel()
+	e := newChildEdge(t)
 	e.mustLoad("", strings.Replace(shop, "file_server",
 		"respond /free \"{http.waiting_room.state} {http.vars.waiting_room.room}\"\nfile_server", 1)+`
 	handle_errors 429 {

@@ -9,7 +9,8 @@ import (
 )
 
 func TestCaptchaConfiguration(t *testing.T) {
-	e := newEdge(t)
+	t.Parallel()
+	e := newChildEdge(t)
 	secret := e.write("captcha.secret", "the secret\n")
 	site := func(proof string) string { return "waiting_room demo {\nproof " + proof + "\n}" }
 	const turnstile = "https://challenges.cloudflare.com/turnstile/v0/siteverify"
@@ -31,11 +32,12 @@ func TestCaptchaConfiguration(t *testing.T) {
 }
 
 func TestVisitorGetsInWhileRecaptchaIsOverQuota(t *testing.T) {
+	t.Parallel()
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		fmt.Fprint(w, `{"success":true,"score":0.9,"error-codes":["Over free quota."]}`)
 	}))
 	defer server.Close()
-	e := newEdge(t)
+	e := newChildEdge(t)
 	loadBusyRoom(e, "places 0 {\n private\n work 20\n}\nproof "+server.URL+"/recaptcha key secret")
 	f := e.fan()
 	f.join()

@@ -9,21 +9,7 @@ import (
 	"time"
 
 	"go.uber.org/zap"
-
-	"ticketrush/caddymodule/line"
 )
-
-// advanceOwnersClock returns a function that sets the offset of the owner's clock and waits until the edge has synced.
-func advanceOwnersClock(t *testing.T) func(*edge, time.Duration) {
-	var ahead atomic.Int64
-	line.OwnersNow = func() time.Time { return time.Now().Add(time.Duration(ahead.Load())) }
-	t.Cleanup(func() { line.OwnersNow = time.Now })
-	return func(e *edge, by time.Duration) {
-		ahead.Store(int64(by))
-		keeper := activeApp.Load().rooms["demo"].site.keeper
-		e.until("the edge has the owner's time", func() bool { return time.Until(keeper.Now()) > by-time.Second })
-	}
-}
 
 func (f *fan) joinVia(address, work string) (place, settle map[string]any) {
 	f.t.Helper()
@@ -48,8 +34,8 @@ func (e *edge) joinAtOnceFrom(address string, n int) int {
 }
 
 func TestDelayedPlaceKeepsItsRankAndItsSolution(t *testing.T) {
-	advance := advanceOwnersClock(t)
-	e := newEdge(t)
+	t.Parallel()
+	e := newChildEdge(t)
 	e.mustLoad(trustLoopback, strings.Replace(shop, "max_active 3", "max_active 1\nplaces 32 {\n work 20\n}", 1))
 	e.callAdmin("POST", "/waiting_room/rooms/demo/pause", `{"reason":"no place is quiet"}`)
 	const address = "203.0.113.7"
@@ -72,18 +58,19 @@ func TestDelayedPlaceKeepsItsRankAndItsSolution(t *testing.T) {
 	}
 	e.joinAtOnceFrom(address, 50) // later joins do not change a due time
 
-	advance(e, time.Duration(delay+2)*time.Second)
+	e.setClock(testClock{Offset: time.Duration(delay+2) * time.Second})
 	if place, settle := solver.joinVia(address, ""); settle != nil || place["rank"] != first["rank"] {
 		t.Errorf("when the solved place is due: %v, was %v", place, first)
 	}
-	advance(e, time.Duration(wait+2)*time.Second)
+	e.setClock(testClock{Offset: time.Duration(wait+2) * time.Second})
 	if place, settle := waiter.joinVia(address, ""); settle != nil || place["rank"] != second["rank"] {
 		t.Errorf("after the announced wait: %v, was %v", place, second)
 	}
 }
 
 func TestJoinReportsAPlaceThatMissesTheDraw(t *testing.T) {
-	e := newEdge(t)
+	t.Parallel()
+	e := newChildEdge(t)
 	opens := time.Now().Add(10 * time.Minute).UTC().Format(time.RFC3339)
 	e.mustLoad(trustLoopback, strings.Replace(shop, "max_active 3", "max_active 1\nopens "+opens, 1))
 	const address = "203.0.113.7"
@@ -104,12 +91,12 @@ func TestJoinReportsAPlaceThatMissesTheDraw(t *testing.T) {
 }
 
 func TestJoinReportsAWaitThatOutlastsTheLobby(t *testing.T) {
-	advance := advanceOwnersClock(t)
-	e := newEdge(t)
+	t.Parallel()
+	e := newChildEdge(t)
 	opens := time.Now().Add(time.Hour)
 	e.mustLoad(trustLoopback, strings.Replace(shop, "max_active 3",
 		"max_active 1\nplaces 0 {\n work 20\n}\nopens "+opens.UTC().Format(time.RFC3339), 1))
-	advance(e, time.Until(opens)-48*time.Second)
+	e.advance(time.Until(opens) - 48*time.Second)
 	f := e.fan()
 	place, settle := f.joinVia("203.0.113.7", "")
 	if settle["misses_draw"] != true || settle["delay_s"] != nil {
@@ -121,7 +108,8 @@ func TestJoinReportsAWaitThatOutlastsTheLobby(t *testing.T) {
 }
 
 func TestFirstRequestsDoNotDelayAnAddress(t *testing.T) {
-	e := newEdge(t)
+	t.Parallel()
+	e := newChildEdge(t)
 	loadBusyRoom(e, "places 32 {\n private\n}")
 	for range 100 {
 		e.fan().navigate("/buy/")
@@ -132,7 +120,8 @@ func TestFirstRequestsDoNotDelayAnAddress(t *testing.T) {
 }
 
 func TestEmptyRoomLimitsAnAddress(t *testing.T) {
-	e := newEdge(t)
+	t.Parallel()
+	e := newChildEdge(t)
 	e.mustLoad(trustLoopback, "waiting_room demo {\nprotect /buy/*\nrate 10000\nmax_active 10000\n}")
 	began := time.Now()
 	counted := e.joinAtOnceFrom("203.0.113.7", 1)
@@ -147,6 +136,7 @@ func TestEmptyRoomLimitsAnAddress(t *testing.T) {
 }
 
 func TestPublicProxyIsReportedByItsDelay(t *testing.T) {
+	t.Parallel()
 	h := &Handler{shared: &sharedRoom{}, log: zap.NewNop()}
 	r := httptest.NewRequestWithContext(t.Context(), "POST", "/", nil) // from 192.0.2.1
 	h.suspectDelayedProxy(r, time.Hour)

@@ -12,7 +12,8 @@ import (
 
 // Suspect rules can match on the TLS handshake and on values from other Caddy modules.
 func TestSuspectRulesUseOtherModules(t *testing.T) {
-	e := newEdge(t)
+	t.Parallel()
+	e := newChildEdge(t)
 	secret, _, _, err := transit.NewAuthority(time.Hour)
 	if err != nil {
 		t.Fatal(err)

@@ -13,8 +13,6 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
-
-	"ticketrush/caddymodule/line"
 )
 
 // loadBusyRoom loads a room with one admitted and one waiting visitor, so that the bot filter applies. more is added to
@@ -29,7 +27,7 @@ func loadBusyRoom(e *edge, more string) {
 
 func (e *edge) room(field string) any {
 	e.t.Helper()
-	return e.callAdmin("GET", "/waiting_room/rooms/demo", "").json(e.t)[field]
+	return e.demoRoom()[field]
 }
 
 // joined returns the number of settled places.
@@ -74,7 +72,8 @@ func (f *fan) joinWithWork(work string) map[string]any {
 
 // A flood of first requests does not lengthen the queue.
 func TestPlaceSettlesOnSecondRequest(t *testing.T) {
-	e := newEdge(t)
+	t.Parallel()
+	e := newChildEdge(t)
 	loadBusyRoom(e, "")
 	for range 50 {
 		if a := e.fan().navigate("/buy/"); a.StatusCode != 202 {
@@ -106,10 +105,8 @@ func TestPlaceSettlesOnSecondRequest(t *testing.T) {
 // Beyond a network's free places, each place needs a proof of work or a wait of 45 seconds. The wait also works for
 // clients that are unaware of the filter, and a solution cannot be reused.
 func TestCrowdedNetworkNeedsWorkOrWait(t *testing.T) {
-	var ahead atomic.Int64
-	line.OwnersNow = func() time.Time { return time.Now().Add(time.Duration(ahead.Load())) }
-	t.Cleanup(func() { line.OwnersNow = time.Now })
-	e := newEdge(t)
+	t.Parallel()
+	e := newChildEdge(t)
 	loadBusyRoom(e, "places 1 {\n private\n work 20\n}")
 	e.fan().join() // the last free place; joins into the empty room were not counted
 	page, app, plain := e.fan(), e.fan(), e.fan()
@@ -134,7 +131,7 @@ func TestCrowdedNetworkNeedsWorkOrWait(t *testing.T) {
 		}
 	}
 	e.until("the solved place is settled", func() bool { return e.joined() == 4 })
-	ahead.Store(int64(46 * time.Second))
+	e.advance(46 * time.Second)
 	e.until("a polling app's place is settled",
 		func() bool { return app.get("/.wr/v1/demo/place").json(t)["settled"] == true })
 	plain.navigate("/buy/")
@@ -143,7 +140,8 @@ func TestCrowdedNetworkNeedsWorkOrWait(t *testing.T) {
 
 // The admin API changes the filter without a reload, reports its effect, and explains support references.
 func TestAdminAPIChangesFilter(t *testing.T) {
-	e := newEdge(t)
+	t.Parallel()
+	e := newChildEdge(t)
 	loadBusyRoom(e, "places 0 {\n private\n}\n\t\tsuspect curl {\n header User-Agent curl*\n}")
 	f := e.fan()
 	p := f.do("POST", "/.wr/v1/demo/join", "{}", "User-Agent", "curl/8").json(t)
@@ -201,7 +199,8 @@ func TestAdminAPIChangesFilter(t *testing.T) {
 // With required accounts, no place settles without an account. An account has one place across its devices, with the
 // rank of its first request. An operator can make accounts optional while the site's sign-in is down.
 func TestOnePlaceForEachAccount(t *testing.T) {
-	e := newEdge(t)
+	t.Parallel()
+	e := newChildEdge(t)
 	e.mustLoad("", strings.Replace(accountShop, "KEYS", siteKeysFile(t), 1))
 	f, phone, stranger := e.fan(), e.fan(), e.fan()
 	f.navigate("/buy/")
@@ -242,7 +241,8 @@ func TestOnePlaceForEachAccount(t *testing.T) {
 
 // Lobby joins block on the owner, so many from one network overlap. Together they must not exceed its free places.
 func TestConcurrentJoinsRespectFreePlaces(t *testing.T) {
-	e := newEdge(t)
+	t.Parallel()
+	e := newChildEdge(t)
 	opens := time.Now().Add(time.Hour).UTC().Format(time.RFC3339)
 	e.mustLoad("", strings.Replace(shop, "max_active 3", "max_active 1\nopens "+opens+"\nplaces 4 {\n private\n}", 1))
 	var counted atomic.Int64
@@ -263,7 +263,8 @@ func TestConcurrentJoinsRespectFreePlaces(t *testing.T) {
 
 // Replaying the token of a first request needs no second proof of work, and does not use up the network's free places.
 func TestReplayedPlaceIsCountedOnce(t *testing.T) {
-	e := newEdge(t)
+	t.Parallel()
+	e := newChildEdge(t)
 	loadBusyRoom(e, "places 3 {\n private\n}")
 	places := func() (sum float64) {
 		t.Helper()

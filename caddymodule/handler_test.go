@@ -7,7 +7,8 @@ import (
 
 // The directive's matcher selects the protected requests, and never hides the room's endpoints.
 func TestMatcherSelectsProtectedRequests(t *testing.T) {
-	e := newEdge(t)
+	t.Parallel()
+	e := newChildEdge(t)
 	e.write("site/Shop/index.html", "another shop")
 	for name, c := range map[string]struct{ site, home string }{
 		"path":            {"waiting_room /buy/* demo {\n\trate 1000\n}", "/buy/"},
@@ -41,7 +42,8 @@ func TestMatcherSelectsProtectedRequests(t *testing.T) {
 
 // A configuration that hides the room's endpoints is rejected with an error that shows the fix.
 func TestUnreachableEndpointsAreRejected(t *testing.T) {
-	e := newEdge(t)
+	t.Parallel()
+	e := newChildEdge(t)
 	e.mustLoad("", shop)
 	for _, site := range []string{
 		"handle /buy/* {\n\twaiting_room demo\n}",

@@ -15,9 +15,7 @@ import (
 	"time"
 
 	"github.com/boombuler/barcode/qr"
-	"github.com/caddyserver/caddy/v2"
 
-	"ticketrush/caddymodule/line"
 	"ticketrush/room"
 	"ticketrush/room/draw"
 )
@@ -62,7 +60,8 @@ func body(t testing.TB, pairs ...string) string {
 
 // A bound place moves from a phone to a laptop and back, across a restart of a standalone edge.
 func TestHandoverToAnotherDevice(t *testing.T) {
-	e := newEdge(t)
+	t.Parallel()
+	e := newChildEdge(t)
 	closed := strings.Replace(shop, "rate 200",
 		"rate 200\n\t\topens "+time.Now().Add(-time.Minute).UTC().Format(time.RFC3339), 1)
 	e.mustLoad("", closed)
@@ -83,9 +82,7 @@ func TestHandoverToAnotherDevice(t *testing.T) {
 	if a := look(); a.StatusCode != 200 || a.json(t)["code"] != code {
 		t.Errorf("checking the pending offer: %d %s", a.StatusCode, a.text)
 	}
-	if err := caddy.Stop(); err != nil {
-		t.Fatal(err)
-	}
+	e.stop()
 	e.mustLoad("", closed)
 	// Codes are accepted in lower case, with spaces and with look-alike letters.
 	taken := laptop.takeOver(" "+strings.ToLower(strings.ReplaceAll(strings.ReplaceAll(code, "0", "o"), "1", "l"))+" ",
@@ -99,9 +96,7 @@ func TestHandoverToAnotherDevice(t *testing.T) {
 		laptop.joinWith(other).json(t)["tid"] != place["tid"] {
 		t.Error("the laptop does not have the place that it took over")
 	}
-	if err := caddy.Stop(); err != nil {
-		t.Fatal(err)
-	}
+	e.stop()
 	e.mustLoad("", closed)
 	wantProblem(t, "the phone checks its offer", look(), 403, "place-moved")
 	wantProblem(t, "the phone claims", phone.signedClaim(own), 403, "place-moved")
@@ -141,7 +136,8 @@ func TestHandoverToAnotherDevice(t *testing.T) {
 
 // Each step of a handover is durable when its response arrives: it can be recovered from a copy of the storage.
 func TestHandoverSurvivesCrash(t *testing.T) {
-	e := newEdge(t)
+	t.Parallel()
+	e := newChildEdge(t)
 	e.mustLoad("", shop)
 	crashed := func(name string) *room.Room {
 		t.Helper()
@@ -180,7 +176,8 @@ func snapshotOf(r *room.Room) (room.State, error) {
 
 // A copy of a bound place's cookie is not enough to offer the place.
 func TestOfferRequiresDeviceSignature(t *testing.T) {
-	e := newEdge(t)
+	t.Parallel()
+	e := newChildEdge(t)
 	e.mustLoad("", shop)
 	ada, own, thief := e.fan(), newBrowser(t), newBrowser(t)
 	place := ada.joinWith(own).json(t)["place"].(string)
@@ -209,7 +206,8 @@ func TestOfferRequiresDeviceSignature(t *testing.T) {
 
 // All invalid codes get the same problem type, and neither visitor loses a place.
 func TestWrongHandoverCodes(t *testing.T) {
-	e := newEdge(t)
+	t.Parallel()
+	e := newChildEdge(t)
 	e.mustLoad("", shop+"\n\twaiting_room other {\n\t\tprotect /other/*\n\t}\n")
 	ada, own := e.fan(), newBrowser(t)
 	place := ada.joinWith(own).json(t)
@@ -251,20 +249,17 @@ func TestWrongHandoverCodes(t *testing.T) {
 
 // After too many wrong codes, all codes are rejected for a while, including the correct one.
 func TestHandoverCodesAreRateLimited(t *testing.T) {
-	e := newEdge(t)
+	t.Parallel()
+	e := newChildEdge(t)
 	e.mustLoad("", shop)
 	ada, own := e.fan(), newBrowser(t)
 	ada.joinWith(own)
 	code := ada.offer(own).json(t)["code"].(string)
-	value, _, err := line.Rooms.LoadOrNew("demo", nil)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer func() { _, _ = line.Rooms.Delete("demo") }()
-	codes := value.(*line.Room).Keys().HandoverCodes("demo", 1)
+	e.setClock(testClock{Frozen: time.Now().Add(time.Second)}) // the limit does not recover between the guesses
+	codes := e.generatedKeys().HandoverCodes("demo", 1)
 	bob, b := e.fan(), newBrowser(t)
 	busy := false
-	for n := 0; n < 10_000 && !busy; n++ { // the guesses have valid checksums, so each reaches the owner
+	for n := 0; n < 200 && !busy; n++ { // the guesses have valid checksums, so each reaches the owner
 		a := bob.takeOver(codes.New().String(), b)
 		busy = a.json(t)["type"] == "/problems/handover-busy"
 		if busy && (a.StatusCode != 503 || a.Header.Get("Retry-After") != "5") || !busy && a.StatusCode != 403 {
@@ -274,12 +269,15 @@ func TestHandoverCodesAreRateLimited(t *testing.T) {
 	if !busy {
 		t.Fatal("guesses are not rate limited")
 	}
-	e.until("the correct code is accepted again", func() bool { return bob.takeOver(code, b).StatusCode == 200 })
+	wantProblem(t, "the correct code", bob.takeOver(code, b), 503, "handover-busy")
+	e.advance(5 * time.Second)
+	wantStatus(t, bob.takeOver(code, b), http.StatusOK)
 }
 
 // A handover works with forms alone, and the page reports each outcome.
 func TestHandoverWithoutJavaScript(t *testing.T) {
-	e := newEdge(t)
+	t.Parallel()
+	e := newChildEdge(t)
 	e.mustLoad("", strings.Replace(shop, "max_active 3", "max_active 1", 1))
 	in := e.fan()
 	in.enter()
@@ -332,7 +330,8 @@ func TestHandoverWithoutJavaScript(t *testing.T) {
 
 // A place that is offered in the lobby and taken over after the draw keeps its drawn rank.
 func TestHandoverOfLobbyPlace(t *testing.T) {
-	e := newEdge(t)
+	t.Parallel()
+	e := newChildEdge(t)
 	e.mustLoad("", withOpening(shop, time.Hour))
 	phone, own, laptop, other := e.fan(), newBrowser(t), e.fan(), newBrowser(t)
 	place := phone.joinWith(own).json(t)
@@ -340,7 +339,7 @@ func TestHandoverOfLobbyPlace(t *testing.T) {
 	if !ok || place["in_draw"] != true {
 		t.Fatalf("in the lobby: %v %q", place, code)
 	}
-	e.mustLoad("", withOpening(shop, 6*time.Second))
+	e.mustLoad("", withOpening(shop, 0))
 	e.until("the draw is done", func() bool { return phone.get("/.wr/v1/demo/place").json(t)["rank"] != "0" })
 	rank := phone.get("/.wr/v1/demo/place").json(t)["rank"]
 	if p := laptop.takeOver(code, other).json(t); p["tid"] != place["tid"] || p["rank"] != rank || p["class"] != 1.0 {

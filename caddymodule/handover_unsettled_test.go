@@ -9,7 +9,8 @@ import (
 )
 
 func TestUnsettledPlaceMovesOnlyAfterSettling(t *testing.T) {
-	e := newEdge(t)
+	t.Parallel()
+	e := newChildEdge(t)
 	loadBusyRoom(e, "places 0 {\n private\n work 20\n}")
 	phone, own := e.fan(), newBrowser(t)
 	place := phone.join().json(t)
@@ -25,7 +26,8 @@ func TestUnsettledPlaceMovesOnlyAfterSettling(t *testing.T) {
 
 // Without JavaScript, the offer can be the first request after the page load that created the place.
 func TestOfferSettlesAFreePlace(t *testing.T) {
-	e := newEdge(t)
+	t.Parallel()
+	e := newChildEdge(t)
 	loadBusyRoom(e, "")
 	phone := e.fan()
 	phone.navigate("/buy/")

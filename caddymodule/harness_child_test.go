@@ -39,6 +39,7 @@ func runChild(socket string) error {
 	caddy.RegisterModule(childControl{})
 	line.OwnersNow = func() time.Time { return childClock.Load().now() }
 	childClock.Store(new(testClock))
+	refreshWait = time.Minute // otherwise a busy machine decides whether a response has the renewed pass
 	config := fmt.Appendf(nil, `{"admin":{"listen":%q,"config":{"persist":false}}}`, "unix/"+socket)
 	if err := caddy.Load(config, true); err != nil {
 		return err

@@ -2,21 +2,32 @@ package caddymodule
 
 import (
 	"context"
+	"database/sql"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"log/slog"
+	"net/http"
+	"net/http/httptest"
+	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"ticketrush/client"
 	"ticketrush/client/transit"
+	"ticketrush/internal/testkit"
 	"ticketrush/internal/testkit/ledgertest"
 	"ticketrush/internal/testkit/nodetest"
 	"ticketrush/ledger/reconcile"
 	"ticketrush/pass"
+	"ticketrush/room"
 )
 
 const nodesKey = nodetest.InternalKey
+
+// apiStatus is the response of the nodes to every request for their public API, which they do not implement.
+const apiStatus = http.StatusTeapot
 
 // nodes runs real stockd nodes in the test process on a real Postgres, and holds the files that edges need for them.
 type nodes struct {
@@ -27,14 +38,17 @@ type nodes struct {
 	internal []string
 	all      []*nodetest.Node
 
+	sessionTTL time.Duration // 0 for the default
+
 	ca   string // path of the CA certificate; empty for plain HTTP
 	cert string // path of the nodes' certificate
 }
 
-// newNodes prepares n nodes. Call start to run each.
+// newNodes prepares n nodes. Call start to run each. Their sessions outlast any stall of the machine, so use crash to
+// fail a node over.
 func newNodes(t *testing.T, n int) *nodes {
 	t.Helper()
-	c := &nodes{t: t, all: make([]*nodetest.Node, n)}
+	c := &nodes{t: t, all: make([]*nodetest.Node, n), sessionTTL: testkit.Timeout}
 	c.dsn = ledgertest.Database(t).DSN
 	var err error
 	if c.keys, err = pass.NewKeysFile(); err != nil {
@@ -64,7 +78,10 @@ func (c *nodes) start(i int) {
 		c.t.Fatal(err)
 	}
 	cfg, options := nodetest.ClusterConfig(c.dsn, c.gossip, i), nodetest.Options{RoomKeys: keys}
-	cfg.InternalAddr = c.internal[i]
+	cfg.InternalAddr, cfg.SessionTTL = c.internal[i], c.sessionTTL
+	api := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(apiStatus) }))
+	c.t.Cleanup(api.Close)
+	cfg.APIAddr = api.Listener.Addr().String()
 	if c.ca != "" {
 		log := slog.New(slog.DiscardHandler)
 		cfg.TLS, cfg.TLSRequired = true, true
@@ -91,6 +108,48 @@ func (c *nodes) ownerOf(e *edge, name string) (owner *nodetest.Node) {
 		return false
 	})
 	return owner
+}
+
+// crash crashes a node, and lets its session expire at once.
+func (c *nodes) crash(n *nodetest.Node) {
+	c.t.Helper()
+	n.Crash()
+	c.exec("UPDATE ledger.sess SET expires_at = clock_timestamp() WHERE internal_addr = $1", n.InternalAddr)
+}
+
+// reschedule changes the stored settings of the room demo, and restarts its owner, which reads them only at the start.
+// It stands in for the passing of time, because a test cannot set the ledger's clock.
+func (c *nodes) reschedule(e *edge, change func(*room.Settings)) {
+	c.t.Helper()
+	owner := c.ownerOf(e, "demo")
+	rooms, err := owner.Ledger().Rooms(c.t.Context())
+	if err != nil {
+		c.t.Fatal(err)
+	}
+	var settings room.Settings
+	if err := json.Unmarshal(rooms[0].Settings, &settings); err != nil {
+		c.t.Fatal(err)
+	}
+	change(&settings)
+	text, err := json.Marshal(settings)
+	if err != nil {
+		c.t.Fatal(err)
+	}
+	c.exec("UPDATE ledger.rooms SET settings = $1", string(text))
+	owner.Shutdown(c.t)
+	c.start(slices.Index(c.all, owner))
+}
+
+func (c *nodes) exec(statement string, args ...any) {
+	c.t.Helper()
+	db, err := sql.Open("postgres", c.dsn)
+	if err != nil {
+		c.t.Fatal(err)
+	}
+	defer db.Close()
+	if _, err := db.ExecContext(c.t.Context(), statement, args...); err != nil {
+		c.t.Fatal(err)
+	}
 }
 
 // reconcile returns the number of discrepancies in the ledger.

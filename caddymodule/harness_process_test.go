@@ -51,6 +51,9 @@ func (e *edge) launch() {
 	// A data race ends the child at once, so that it is also reported for an edge that the test kills.
 	cmd.Env = append(os.Environ(), childAdmin+"="+e.admin, "HOME="+e.dir, "XDG_DATA_HOME="+e.dir,
 		"XDG_CONFIG_HOME="+e.dir, "GORACE=halt_on_error=1 atexit_sleep_ms=0")
+	if _, benchmark := e.t.(*testing.B); !benchmark {
+		cmd.Env = append(cmd.Env, "GOGC=400") // makes the start a fifth cheaper
+	}
 	if dir := flag.Lookup("test.gocoverdir").Value.String(); dir != "" {
 		cmd.Env = append(cmd.Env, "GOCOVERDIR="+dir)
 	}

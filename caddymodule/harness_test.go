@@ -26,6 +26,7 @@ import (
 	_ "github.com/caddyserver/caddy/v2/modules/standard"
 
 	"ticketrush/internal/testkit"
+	"ticketrush/pass"
 	"ticketrush/test/freeport"
 )
 
@@ -62,25 +63,11 @@ func newEdge(t testing.TB) *edge {
 func prepareEdge(t testing.TB) *edge {
 	t.Helper()
 	testkit.SkipIfShort(t, "runs a Caddy server")
-	e := &edge{t: t, dir: edgeDir(t), http: "http://" + freeport.Addr()}
+	e := &edge{t: t, dir: t.TempDir(), http: "http://" + freeport.Addr()}
 	e.admin = filepath.Join(e.dir, "admin.sock")
 	e.write("site/index.html", "the front page")
 	e.write("site/buy/index.html", "the shop")
 	return e
-}
-
-// edgeDir returns a temporary directory for an edge's storage. A test gets one in memory if the system has that,
-// because a busy disk can delay the journal's fsync beyond the edge's timeouts.
-func edgeDir(t testing.TB) string {
-	if _, benchmark := t.(*testing.B); benchmark {
-		return t.TempDir()
-	}
-	dir, err := os.MkdirTemp("/dev/shm", "ticketrush-edge-")
-	if err != nil {
-		return t.TempDir()
-	}
-	t.Cleanup(func() { _ = os.RemoveAll(dir) })
-	return dir
 }
 
 func (e *edge) write(name, text string) string {
@@ -352,6 +339,16 @@ func (f *fan) cookie(name string) string {
 func (f *fan) setCookie(name, value string) {
 	u, _ := url.Parse(f.http)
 	f.client.Jar.SetCookies(u, []*http.Cookie{{Name: name, Value: value, Path: "/"}})
+}
+
+// generatedKeys returns the keyring that the edge has generated in its storage.
+func (e *edge) generatedKeys() *pass.Keyring {
+	e.t.Helper()
+	keys, err := pass.LoadKeyring(filepath.Join(e.dir, "storage/waiting_room/room.keys"))
+	if err != nil {
+		e.t.Fatal(err)
+	}
+	return keys
 }
 
 // demoRoom returns the admin API's view of the room demo.

@@ -9,7 +9,8 @@ import (
 
 // An access code puts its visitor ahead of the queue. Invalid, used-up and revoked codes are rejected.
 func TestAccessCodes(t *testing.T) {
-	e := newEdge(t)
+	t.Parallel()
+	e := newChildEdge(t)
 	e.mustLoad("", strings.Replace(shop, "max_active 3", "max_active 1", 1))
 	const base = "/waiting_room/rooms/demo"
 	e.fan().enter() // takes the only slot

@@ -7,7 +7,8 @@ import (
 )
 
 func TestJoinIncludesFrontierOnRequest(t *testing.T) {
-	e := newEdge(t)
+	t.Parallel()
+	e := newChildEdge(t)
 	e.mustLoad("", shop)
 	joined := e.fan().do("POST", "/.wr/v1/demo/join", "{}", "Wr-Include", "frontier").json(t)
 	summary, _ := joined["frontier"].(map[string]any)

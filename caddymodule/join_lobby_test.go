@@ -7,13 +7,13 @@ import (
 	"testing"
 	"time"
 
-	"ticketrush/caddymodule/line"
 	"ticketrush/pass"
 )
 
 // A lobby place reports in_draw once the owner has stored it. An unconfirmed place is registered at its next join.
 func TestLobbyPlaceReportsInDraw(t *testing.T) {
-	e := newEdge(t)
+	t.Parallel()
+	e := newChildEdge(t)
 	lobby := strings.Replace(shop, "rate 200", "rate 200\n\t\topens "+time.Now().Add(time.Hour).UTC().Format(time.RFC3339),
 		1)
 	e.mustLoad("", lobby)
@@ -23,17 +23,10 @@ func TestLobbyPlaceReportsInDraw(t *testing.T) {
 		t.Fatalf("%v", place)
 	}
 	// Build the unconfirmed lobby place that an edge issues if it loses its owner during the join.
-	value, _, err := line.Rooms.LoadOrNew("demo", nil)
-	if err != nil {
-		t.Fatal(err)
-	}
-	k := value.(*line.Room)
-	defer func() { _, _ = line.Rooms.Delete("demo") }()
-	edition, _ := k.Edition()
-	before := k.Document().Lobby
-	text, err := k.Keys().Sign(&pass.Token{
-		Type: pass.Lobby, Flags: pass.Unbound, Room: k.Number, Edition: edition, Tid: randomTid(), Issued: time.Now(),
-		Expires: time.Now().Add(time.Hour),
+	before := e.room("lobby").(float64)
+	text, err := e.generatedKeys().Sign(&pass.Token{
+		Type: pass.Lobby, Flags: pass.Unbound, Room: pass.RoomNumber("demo"), Edition: 1, Tid: randomTid(),
+		Issued: time.Now(), Expires: time.Now().Add(time.Hour),
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -47,14 +40,15 @@ func TestLobbyPlaceReportsInDraw(t *testing.T) {
 		t.Errorf("joined again: %v", p)
 	}
 	e.until("the owner has it", func() bool {
-		return g.get("/.wr/v1/demo/frontier").json(t)["lobby"].(float64) > float64(before)
+		return g.get("/.wr/v1/demo/frontier").json(t)["lobby"].(float64) > before
 	})
 }
 
 // A place with a TTL of 24 hours that is issued three days before the sale is valid until 24 hours after the opening.
 func TestPlaceTTLStartsAtOpening(t *testing.T) {
+	t.Parallel()
 	const lobby = 72 * time.Hour
-	e := newEdge(t)
+	e := newChildEdge(t)
 	e.mustLoad("", withOpening(shop, lobby))
 	cookies := e.fan().join().Cookies()
 	at := slices.IndexFunc(cookies, func(c *http.Cookie) bool { return c.Name == "wr_demo_place" })
@@ -65,14 +59,9 @@ func TestPlaceTTLStartsAtOpening(t *testing.T) {
 	if ttl := time.Duration(place.MaxAge) * time.Second; ttl.Round(time.Hour) != lobby+24*time.Hour {
 		t.Errorf("the browser keeps the place for %v", ttl)
 	}
-	value, _, err := line.Rooms.LoadOrNew("demo", nil)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer func() { _, _ = line.Rooms.Delete("demo") }()
-	k := value.(*line.Room)
+	keys, number := e.generatedKeys(), pass.RoomNumber("demo")
 	for after, valid := range map[time.Duration]bool{23 * time.Hour: true, 25 * time.Hour: false} {
-		err := k.Keys().Verify(place.Value, pass.Lobby, k.Number, time.Now().Add(lobby+after), new(pass.Token))
+		err := keys.Verify(place.Value, pass.Lobby, number, time.Now().Add(lobby+after), new(pass.Token))
 		if (err == nil) != valid {
 			t.Errorf("%v after the opening: %v, want valid = %t", after, err, valid)
 		}

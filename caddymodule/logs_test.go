@@ -22,7 +22,7 @@ func (e *edge) loadWithLog(options, site string) (await func(string) string) {
 	global := strings.Replace(fmt.Sprintf(globals, ""), "level ERROR", "output file DIR/default.log\n"+options, 1)
 	config, err := e.adapt(global + "HTTP {\nwaiting_room /buy/* demo {\nrate 200\n}\n" + site + "\n}\n")
 	if err == nil {
-		err = loadConfig(config)
+		err = e.loadConfig(config)
 	}
 	if err != nil {
 		e.t.Fatal(err)
@@ -75,7 +75,8 @@ func (f *fan) openStream(path string) *http.Response {
 }
 
 func TestStockdProxyLogsNoCredentials(t *testing.T) {
-	node, e := abortingServer(t), newEdge(t)
+	t.Parallel()
+	node, e := abortingServer(t), newChildEdge(t)
 	await := e.loadWithLog("level DEBUG", "stockd /v1/* "+node.URL+" {\nkey "+
 		e.write("edge.key", "a shared secret")+"\n}")
 	f := e.fan()
@@ -100,6 +101,7 @@ func TestStockdProxyLogsNoCredentials(t *testing.T) {
 }
 
 func TestShippedLogFiltersRemoveCredentials(t *testing.T) {
+	t.Parallel()
 	var filter string
 	for _, file := range []string{"Caddyfile", "deploy/compose/Caddyfile", "docs/reference/caddyfile.md",
 		"deploy/helm/ticketrush/templates/_caddyfile.tpl", "stockd/internal/setup/templates/Caddyfile.tmpl",
@@ -111,7 +113,7 @@ func TestShippedLogFiltersRemoveCredentials(t *testing.T) {
 			}
 		}
 	}
-	site, e := abortingServer(t), newEdge(t)
+	site, e := abortingServer(t), newChildEdge(t)
 	await := e.loadWithLog(filter, "reverse_proxy "+site.URL+"\nerror /broken 500")
 	f := e.fan()
 	pass := f.enter()["pass"].(string)

@@ -149,10 +149,11 @@ func (c contractTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 }
 
 func TestContractDescribesRealTraffic(t *testing.T) {
+	t.Parallel()
 	const base, proxies = "/.wr/v1/demo/", "servers {\ntrusted_proxies static 127.0.0.1/32\n}"
+	e := newChildEdge(t)
 	model, v := loadContract(t)
 	transport := contractTransport{t, v, map[string]bool{}}
-	e := newEdge(t)
 	newFan := func() *fan {
 		f := e.fan()
 		f.client.Transport = transport

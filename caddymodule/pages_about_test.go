@@ -12,7 +12,8 @@ func shopAbout(about string) string {
 
 // The page shows the date in the venue's time zone, in the language of the shop's lang cookie.
 func TestPageShowsConfiguredEvent(t *testing.T) {
-	e := newEdge(t)
+	t.Parallel()
+	e := newChildEdge(t)
 	e.mustLoad("", shopAbout(`about "<Rock> {{.Room}}" {; venue Dome; starts 2027-02-18T19:00:00Z; zone Asia/Tokyo; }`))
 	for cookie, date := range map[string]string{
 		"de": "Freitag, 19. Februar 2027 um 04:00 JST", "xx": "vendredi 19 février 2027 à 04:00 JST",

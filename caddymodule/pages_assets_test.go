@@ -14,7 +14,8 @@ import (
 // An edge does not serve the scripts of another page version, and does not let its own files be cached under that
 // version. Unversioned URLs still work, and so do those of the last release.
 func TestAssetsOfAnotherVersion(t *testing.T) {
-	e := newEdge(t)
+	t.Parallel()
+	e := newChildEdge(t)
 	named := regexp.MustCompile(`/assets/([^"/]*)/page\.css"`)
 	e.mustLoad("", shop)
 	old := named.FindStringSubmatch(e.fan().navigate("/buy/").text)
@@ -50,7 +51,8 @@ func TestAssetsOfAnotherVersion(t *testing.T) {
 
 // Two handlers can share a room and have different pages, each with its own assets.
 func TestTwoPagesOfOneRoom(t *testing.T) {
-	e := newEdge(t)
+	t.Parallel()
+	e := newChildEdge(t)
 	e.write("own/line.js", "export const mine = 1;\n")
 	e.mustLoad("", shop+"\twaiting_room demo {\n\t\tprotect /other/*\n\t\tpage DIR/own\n\t}\n")
 	script := regexp.MustCompile(`/[^"]*/`)
@@ -65,7 +67,8 @@ func TestTwoPagesOfOneRoom(t *testing.T) {
 
 // Crawlers get a temporary error and no place, and are never told to drop a page of the site from their index.
 func TestCrawlersGet503AndNoPlace(t *testing.T) {
-	e := newEdge(t)
+	t.Parallel()
+	e := newChildEdge(t)
 	e.mustLoad("", shop)
 	const html = "text/html,application/xhtml+xml,*/*;q=0.8"
 	for agent, status := range map[string]int{
@@ -96,7 +99,8 @@ func TestCrawlersGet503AndNoPlace(t *testing.T) {
 
 // A response that sets one of the room's cookies is uncacheable, whatever headers the site sends.
 func TestResponseWithPassIsUncacheable(t *testing.T) {
-	e := newEdge(t)
+	t.Parallel()
+	e := newChildEdge(t)
 	var command atomic.Value
 	site := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Cache-Control", "public, max-age=600")
@@ -123,7 +127,8 @@ func TestResponseWithPassIsUncacheable(t *testing.T) {
 
 // A missing page directory is only a warning, because the room works with the default page.
 func TestMissingPageDirectoryLogsWarning(t *testing.T) {
-	e := newEdge(t)
+	t.Parallel()
+	e := newChildEdge(t)
 	log := filepath.Join(e.dir, "caddy.log")
 	for dir, warns := range map[string]bool{"nowhere": true, "own": false} {
 		e.write("own/brand.css", ":root{}")
@@ -140,7 +145,8 @@ func TestMissingPageDirectoryLogsWarning(t *testing.T) {
 
 // JSON parsers reject duplicate keys, or pick either value.
 func TestLogEntriesHaveOneRoomKey(t *testing.T) {
-	e := newEdge(t)
+	t.Parallel()
+	e := newChildEdge(t)
 	e.mustLoad("log all {\n output file DIR/all.log\n}", shop)
 	e.fan().enter()
 	log := read(t, filepath.Join(e.dir, "all.log"))

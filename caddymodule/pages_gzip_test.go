@@ -6,7 +6,8 @@ import (
 )
 
 func TestPageHonorsAcceptEncoding(t *testing.T) {
-	e := newEdge(t)
+	t.Parallel()
+	e := newChildEdge(t)
 	e.mustLoad("", shop)
 	f := e.fan()
 	f.navigate("/.wr/v1/demo/page")

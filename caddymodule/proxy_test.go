@@ -15,6 +15,7 @@ func (f *fan) check(method, endpoint, uri string, header ...string) response {
 }
 
 func TestCheckDecidesForTheForwardedRequest(t *testing.T) {
+	t.Parallel()
 	s := newAnySite(t, "max_active 1;release /buy/thanks;bypass {\nmethod POST\npath /buy/hook\n}")
 	f := s.fan()
 	wantStatus(t, f.check("GET", "check", "/about"), http.StatusNoContent)
@@ -34,6 +35,7 @@ func TestCheckDecidesForTheForwardedRequest(t *testing.T) {
 	}
 	var allowed response
 	s.until("the visitor is allowed", func() bool {
+		s.advance(2 * time.Second) // the slot may be reserved for one of the visitors above
 		allowed = f.check("GET", "check", "/buy/deep?id=7", "X-Wr-Tid", "forged")
 		return allowed.StatusCode == http.StatusNoContent
 	})
@@ -69,6 +71,7 @@ func TestCheckRejectsAMisconfiguredProxy(t *testing.T) {
 }
 
 func TestCheckRejectsAmbiguousHeaders(t *testing.T) {
+	t.Parallel()
 	s := newAnySite(t, "")
 	for _, header := range [][]string{
 		{"X-Forwarded-Uri", ""},
@@ -82,6 +85,7 @@ func TestCheckRejectsAmbiguousHeaders(t *testing.T) {
 }
 
 func TestVerifyChangesNothing(t *testing.T) {
+	t.Parallel()
 	s := newAnySite(t, "queue when_full;renew auto")
 	f := s.browser()
 	tid := wantSite(t, f.get("/buy/")).Header.Get("Site-Tid")

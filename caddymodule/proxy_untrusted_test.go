@@ -7,6 +7,7 @@ import (
 )
 
 func TestUntrustedLocalProxyIsReported(t *testing.T) {
+	t.Parallel()
 	for name, c := range map[string]struct {
 		global, header string
 		warnings       int
@@ -17,7 +18,8 @@ func TestUntrustedLocalProxyIsReported(t *testing.T) {
 		"no proxy":  {"", "X-Other", 0},
 	} {
 		t.Run(name, func(t *testing.T) {
-			e := newEdge(t)
+			t.Parallel()
+			e := newChildEdge(t)
 			e.mustLoad(c.global+"\nlog warnings {\n output file DIR/caddy.log\n level WARN\n}", shop)
 			for range 3 {
 				e.fan().do("POST", "/.wr/v1/demo/join", "{}", c.header, "198.51.100.7")

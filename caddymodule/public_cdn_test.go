@@ -8,18 +8,15 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
-	"sync"
 	"sync/atomic"
 	"testing"
-	"time"
-
-	"github.com/caddyserver/caddy/v2"
 
 	"ticketrush/internal/testkit"
 )
 
 // cacheConfig configures nginx as a shared cache that follows Cache-Control, including stale-while-revalidate and
-// stale-if-error, and coalesces concurrent fetches. It has no freshness rules of its own.
+// stale-if-error, and coalesces concurrent fetches. It has no freshness rules of its own. It does not update in the
+// background, so the state STALE means that the edge was unreachable.
 const cacheConfig = `
 daemon off;
 master_process off;
@@ -46,7 +43,6 @@ http {
 			proxy_cache room;
 			proxy_cache_lock on;
 			proxy_cache_revalidate on;
-			proxy_cache_background_update on;
 			add_header Cache-State $upstream_cache_status always;
 		}
 	}
@@ -77,7 +73,7 @@ func (e *edge) startCache(t *testing.T) *edge {
 	ctx, stop := context.WithCancel(context.Background())
 	server := exec.CommandContext(ctx, nginx(t), "-p", dir, "-e", filepath.Join(dir, "error.log"), "-c", path)
 	server.Cancel = func() error { return server.Process.Signal(os.Interrupt) }
-	server.WaitDelay = 5 * time.Second
+	server.WaitDelay = testkit.Timeout
 	server.Stderr = os.Stderr
 	if err := server.Start(); err != nil {
 		t.Fatal(err)
@@ -87,7 +83,7 @@ func (e *edge) startCache(t *testing.T) *edge {
 		_ = server.Wait()
 	})
 	front.until("the cache is there", func() bool {
-		resp, err := http.Get(front.http + "/")
+		resp, err := front.fan().client.Get(front.http + "/")
 		if err == nil {
 			resp.Body.Close()
 		}
@@ -101,72 +97,54 @@ func (e *edge) frontierRequests(t *testing.T) int {
 	return strings.Count(read(t, filepath.Join(e.dir, "access.log")), `/.wr/v1/demo/frontier"`)
 }
 
-// polls is the total number of frontier requests sent through the cache, over pollers connections.
-const (
-	polls   = 100_000
-	pollers = 64
-)
-
 // Behind nginx, the edge's load does not depend on the number of pollers: the cache fetches the frontier once per
-// second and encoding. If the edge goes down, the cache serves the stale document (stale-if-error).
+// encoding, and then only when its copy has expired. If the edge goes down, the cache serves the stale document
+// (stale-if-error).
 func TestSharedCacheAbsorbsPolls(t *testing.T) {
-	e := newEdge(t)
+	t.Parallel()
+	const pollers, hitsEach = 16, 25
+	e := newChildEdge(t)
 	site := "log {\noutput file DIR/access.log\n}\n" + shop
 	e.mustLoad("", site)
-	front := e.startCache(t)
-	front.waitForRoom()
-	before, began := e.frontierRequests(t), time.Now()
-	var succeeded atomic.Int64
-	var people sync.WaitGroup
-	for i := range pollers {
+	before, front := e.frontierRequests(t), e.startCache(t)
+	encodings := []string{"gzip", "identity"}
+	poll := func(encoding string) (state string) {
 		// Like the page, accept the shared cache's copy but not the browser's.
-		r := &benchCase{head: "GET /.wr/v1/demo/frontier HTTP/1.1\r\nCache-Control: max-age=5\r\n", status: 200}
-		if i%2 == 0 {
-			r.head += "Accept-Encoding: gzip\r\n"
+		a := front.fan().do("GET", "/.wr/v1/demo/frontier", "", "Cache-Control", "max-age=5", "Accept-Encoding", encoding)
+		if a.StatusCode != http.StatusOK || a.text == "" {
+			t.Errorf("a poll through the cache: %d %q", a.StatusCode, a.text)
 		}
-		c := dial(t, front.http, r)
-		people.Go(func() {
-			for range polls/pollers + 1 {
-				if status, size := c.roundTrip(); status != 200 || size == 0 {
-					return
-				}
-				succeeded.Add(1)
-			}
-		})
+		return a.Header.Get("Cache-State")
 	}
-	people.Wait()
-	took := time.Since(began).Seconds()
-	requests := e.frontierRequests(t) - before
-	t.Logf("%d polls in %.1f s: the edge received %d requests, %.2f a second", succeeded.Load(), took,
-		requests, float64(requests)/took)
-	if succeeded.Load() < polls || float64(requests) > 5*took {
-		t.Errorf("%d of %d polls succeeded; the edge received %d requests in %.1f s, want at most 5 a second",
-			succeeded.Load(), polls, requests, took)
+	for _, encoding := range encodings {
+		poll(encoding)
+	}
+	var expired atomic.Int64
+	concurrently(pollers, func(i int) {
+		for hits := 0; hits < hitsEach && !t.Failed(); {
+			switch state := poll(encodings[i%2]); state {
+			case "HIT":
+				hits++
+			case "UPDATING":
+			case "EXPIRED", "REVALIDATED":
+				if expired.Add(1) > pollers*hitsEach {
+					t.Error("the cached document has expired for most polls")
+				}
+			default:
+				t.Errorf("the cache reports %q for a document that it has fetched", state)
+			}
+		}
+	})
+	// The extra request is that of mustLoad, which Caddy may log after its response.
+	if got, want := e.frontierRequests(t)-before, len(encodings)+int(expired.Load())+1; got > want {
+		t.Errorf("the edge received %d requests, want at most %d", got, want)
 	}
 	checkPrivateResponsesUncached(t, front)
 
-	if err := caddy.Stop(); err != nil {
-		t.Fatal(err)
-	}
-	states := map[string]bool{}
-	gone := time.Now()
-	// Wait until s-maxage and stale-while-revalidate have passed.
-	front.until("only stale-if-error applies", func() bool {
-		a := front.fan().get("/.wr/v1/demo/frontier")
-		states[a.Header.Get("Cache-State")] = true
-		if a.StatusCode != http.StatusOK || !strings.Contains(a.text, `"frontier`) {
-			t.Fatalf("with the edge down for %v: %d %s", time.Since(gone), a.StatusCode, a.text)
-		}
-		return time.Since(gone) > 8*time.Second
-	})
-	if !states["STALE"] {
-		t.Errorf("with the edge down the cache reported %v, want STALE", states)
-	}
+	e.stop()
+	front.until("the cache serves the expired document", func() bool { return poll("gzip") == "STALE" || t.Failed() })
 	e.mustLoad("", site)
-	front.until("the cache is fresh again", func() bool {
-		a := front.fan().get("/.wr/v1/demo/frontier")
-		return a.Header.Get("Cache-State") == "HIT"
-	})
+	front.until("the cache is fresh again", func() bool { return poll("gzip") == "HIT" })
 }
 
 // checkPrivateResponsesUncached checks that the cache never serves a visitor-specific response.

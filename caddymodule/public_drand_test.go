@@ -10,7 +10,6 @@ import (
 	"testing"
 	"time"
 
-	"ticketrush/caddymodule/line"
 	"ticketrush/room/draw"
 )
 
@@ -52,24 +51,22 @@ func newRelay(t *testing.T, answer func(n int64, w http.ResponseWriter, r *http.
 	return r
 }
 
-// opensForRound returns an opening time for which the seal, 5 s earlier, selects the recorded round with almost three
-// seconds to spare.
-func opensForRound() time.Time {
-	return draw.Quicknet().TimeOf(recordedRound).Add(-3900*time.Millisecond + 5*time.Second)
-}
+// sealForRound returns a time at which a sealed list selects the recorded round.
+func sealForRound() time.Time { return draw.Quicknet().TimeOf(recordedRound).Add(-2 * time.Second) }
+
+// opensForRound returns the opening time that closes the lobby just before sealForRound.
+func opensForRound() time.Time { return sealForRound().Add(4 * time.Second) }
 
 func siteForRound(beacon string) string {
 	return strings.Replace(shared, "rate 200",
 		"rate 200\n\t\tbeacon "+beacon+"\n\t\topens "+opensForRound().UTC().Format(time.RFC3339Nano), 1)
 }
 
-// lobbyAtRound starts a room whose draw will use the recorded round, and returns the visitors in its lobby.
+// lobbyAtRound starts a room, fills its lobby, and moves its clock to the opening, where the draw needs the recorded
+// round. It returns the visitors.
 func lobbyAtRound(t *testing.T, e *edge, beacon string) []*fan {
 	t.Helper()
-	const ahead = 14 * time.Second // before the opening; leaves 9 s to start and fill the lobby on a slow machine
-	back := time.Until(opensForRound().Add(-ahead))
-	line.OwnersNow = func() time.Time { return time.Now().Add(back) }
-	t.Cleanup(func() { line.OwnersNow = time.Now })
+	e.setClock(testClock{Frozen: sealForRound().Add(-time.Hour)})
 	e.mustLoad("", siteForRound("drand "+beacon))
 	fans := make([]*fan, 5)
 	for i := range fans {
@@ -78,12 +75,15 @@ func lobbyAtRound(t *testing.T, e *edge, beacon string) []*fan {
 			t.Fatalf("in the lobby: %v", p)
 		}
 	}
+	e.setClock(testClock{Frozen: sealForRound()})
+	e.until("the draw waits for the round", func() bool { return strings.Contains(e.drawWaitReason(), "comes out at") })
+	e.setClock(testClock{Offset: time.Until(opensForRound())})
 	return fans
 }
 
 // drawWaitReason returns the admin API's reason for the delay of the draw.
 func (e *edge) drawWaitReason() string {
-	text, _ := e.callAdmin("GET", "/waiting_room/rooms/demo", "").json(e.t)["draw_waits"].(string)
+	text, _ := e.demoRoom()["draw_waits"].(string)
 	return text
 }
 
@@ -111,14 +111,15 @@ func checkDrandDraw(t *testing.T, e *edge, fans []*fan) {
 		for _, f := range fans {
 			f.claim()
 		}
-		return e.callAdmin("GET", "/waiting_room/rooms/demo", "").json(t)["inside"] == 3.0
+		return e.demoRoom()["inside"] == 3.0
 	})
 	verifyDraw(t, e)
 }
 
 // The draw completes with a genuine drand round, after relays have timed out, failed and returned invalid rounds.
 func TestDrawByDrand(t *testing.T) {
-	e := newEdge(t)
+	t.Parallel()
+	e := newChildEdge(t)
 	var allReported atomic.Bool // the admin API has reported every failure; each shows for a second, so they repeat
 	liar := newRelay(t, func(n int64, w http.ResponseWriter, r *http.Request) {
 		if turn := int(n) % (1 + len(invalidRounds)); turn > 0 {
@@ -135,7 +136,7 @@ func TestDrawByDrand(t *testing.T) {
 		fmt.Fprint(w, recordedAnswer)
 	})
 	fans := lobbyAtRound(t, e, liar.URL+" "+liar.URL+"/ "+honest.URL)
-	unreported := []string{"comes out at", "deadline exceeded", "not the expected JSON", "round 1000, want",
+	unreported := []string{"deadline exceeded", "not the expected JSON", "round 1000, want",
 		"not that of drand", "randomness", "404 Not Found"}
 	shown := false
 	e.until("the admin API has reported every failure", func() bool {
@@ -157,7 +158,8 @@ func TestDrawByDrand(t *testing.T) {
 
 // If all relays are down, an operator can enter the round, but only the genuine one.
 func TestDrawByDrandWithoutARelay(t *testing.T) {
-	e := newEdge(t)
+	t.Parallel()
+	e := newChildEdge(t)
 	gone := newRelay(t, func(_ int64, w http.ResponseWriter,
 		_ *http.Request) {
 		http.Error(w, "gone", http.StatusBadGateway)

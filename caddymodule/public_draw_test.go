@@ -22,7 +22,8 @@ func withOpening(site string, in time.Duration) string {
 // TestLobbyIsDrawn covers a sale with a lobby: joins, the draw, receipts, the order of admission and the published
 // draw.
 func TestLobbyIsDrawn(t *testing.T) {
-	e := newEdge(t)
+	t.Parallel()
+	e := newChildEdge(t)
 	e.mustLoad("", withOpening(shop, time.Hour))
 	fans := make([]*fan, 12)
 	for i := range fans {
@@ -42,7 +43,7 @@ func TestLobbyIsDrawn(t *testing.T) {
 	if a := fans[0].claim(); a.StatusCode != http.StatusAccepted || a.json(t)["rank"] != "0" {
 		t.Errorf("a claim in the lobby: %d %s", a.StatusCode, a.text)
 	}
-	e.mustLoad("", withOpening(shop, 6*time.Second))
+	e.mustLoad("", withOpening(shop, 0))
 	e.until("the draw is done", func() bool { return fans[0].get("/.wr/v1/demo/place").json(t)["rank"] != "0" })
 	late := e.fan()
 	latecomer := late.join().json(t)
@@ -88,7 +89,7 @@ func TestLobbyIsDrawn(t *testing.T) {
 		for _, f := range slices.Backward(fans) {
 			f.claim()
 		}
-		return e.callAdmin("GET", "/waiting_room/rooms/demo", "").json(t)["inside"] == 3.0
+		return e.demoRoom()["inside"] == 3.0
 	})
 	for _, f := range fans {
 		receipt, _ := draw.ParseReceipt([]byte(f.get("/.wr/v1/demo/receipt").text))
@@ -116,7 +117,8 @@ func checkDrawIsCacheable(t *testing.T, e *edge) {
 
 // An operator can enter the beacon only after the list is sealed, and the receipt names its source.
 func TestDrawWaitsForEnteredBeacon(t *testing.T) {
-	e := newEdge(t)
+	t.Parallel()
+	e := newChildEdge(t)
 	site := strings.Replace(shop, "rate 200", "rate 200\n\t\tbeacon entered \"lotto of today\"", 1)
 	e.mustLoad("", withOpening(site, time.Hour))
 	f := e.fan()
@@ -127,7 +129,7 @@ func TestDrawWaitsForEnteredBeacon(t *testing.T) {
 	if a := enter(); a.StatusCode != 400 || !strings.Contains(a.text, "not sealed yet") {
 		t.Errorf("before the seal: %d %s", a.StatusCode, a.text)
 	}
-	e.mustLoad("", withOpening(site, 6*time.Second))
+	e.mustLoad("", withOpening(site, 0))
 	e.until("the value is taken", func() bool { return enter().StatusCode == 200 })
 	e.until("the draw is done", func() bool { return f.get("/.wr/v1/demo/place").json(t)["rank"] != "0" })
 	receipt, err := draw.ParseReceipt([]byte(f.get("/.wr/v1/demo/receipt").text))

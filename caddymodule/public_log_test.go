@@ -10,10 +10,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/caddyserver/caddy/v2"
 	"golang.org/x/mod/sumdb/note"
 
 	"ticketrush/internal/testkit"
+	"ticketrush/room"
 	"ticketrush/room/draw"
 	"ticketrush/room/openlog"
 )
@@ -103,15 +103,14 @@ func runRoomLifecycle(t *testing.T, e, other *edge, open func()) *draw.Header {
 		for _, f := range fans {
 			f.claim()
 		}
-		return e.callAdmin("GET", "/waiting_room/rooms/demo", "").json(t)["inside"] == 3.0
+		return e.demoRoom()["inside"] == 3.0
 	})
 	ops("pause", `{"reason":"the bank is away"}`)
 	ops("resume", `{"reason":"it is back"}`)
 	ops("rate", `{"rate":150,"reason":"the bank is slow"}`)
 	e.fan().join()
 	e.until("a visitor is waiting", func() bool {
-		return e.callAdmin("GET", "/waiting_room/rooms/demo",
-			"").json(t)["waiting"].(float64) > 0
+		return e.demoRoom()["waiting"].(float64) > 0
 	})
 	ops("frontier", `{"open":2,"reason":"by hand"}`)
 	ops("passthrough", `{"reason":"the room is in the way"}`)
@@ -171,13 +170,14 @@ func verifyDraw(t *testing.T, e *edge) {
 
 // The audit log of a standalone edge is complete across a restart, and verification detects tampering.
 func TestAuditLogRecordsRoomLifecycle(t *testing.T) {
-	e := newEdge(t)
+	t.Parallel()
+	e := newChildEdge(t)
 	e.mustLoad("", withOpening(shared, time.Hour))
 	log := logFiles{e: e}
 	first := log.checkpoint()
 	var site string
 	header := runRoomLifecycle(t, e, e, func() {
-		site = withOpening(shared, 6*time.Second)
+		site = withOpening(shared, 0)
 		e.mustLoad("", site)
 	})
 	kept := log.checkpoint()
@@ -222,9 +222,7 @@ func TestAuditLogRecordsRoomLifecycle(t *testing.T) {
 	}
 
 	// The log continues after a restart.
-	if err := caddy.Stop(); err != nil {
-		t.Fatal(err)
-	}
+	e.stop()
 	e.mustLoad("", site)
 	e.mustLoad("", strings.Replace(site, "rate 200",
 		"rate 200\n\t\tends "+time.Now().Add(time.Hour).UTC().Format(time.RFC3339), 1))
@@ -246,17 +244,19 @@ func TestAuditLogSurvivesOwnerFailure(t *testing.T) {
 	p := &edgePair{t: t, nodes: newNodes(t, 2), a: newProcess(t), b: newProcess(t)}
 	p.nodes.start(0)
 	p.nodes.start(1)
-	site := withOpening(shared, 25*time.Second)
+	site := withOpening(shared, time.Hour)
 	for name, e := range map[string]*process{"a": p.a, "b": p.b} {
 		e.start(p.nodes.global(e.edge, name), site)
 		e.ready()
 	}
 	log := logFiles{e: p.a.edge}
 	first := log.checkpoint()
-	header := runRoomLifecycle(t, p.a.edge, p.b.edge, func() {})
+	header := runRoomLifecycle(t, p.a.edge, p.b.edge, func() {
+		p.nodes.reschedule(p.a.edge, func(s *room.Settings) { s.OpensAt = time.Now() })
+	})
 	kept := log.checkpoint()
 	owner := p.nodes.ownerOf(p.a.edge, "demo")
-	owner.Crash()
+	p.nodes.crash(owner)
 	if got := p.a.fan().get("/.wr/v1/demo/log/" + openlog.EntriesPath(0, int(kept.Size))); got.StatusCode != 200 &&
 		got.StatusCode != 503 {
 		t.Errorf("the log without an owner: %d %s", got.StatusCode, got.text)

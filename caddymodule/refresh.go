@@ -13,7 +13,8 @@ import (
 )
 
 // refreshWait limits how long a request with a valid pass waits for a renewal before it proceeds with the old pass.
-const refreshWait = 250 * time.Millisecond
+// It is a variable so that tests can raise it.
+var refreshWait = 250 * time.Millisecond
 
 // refresh updates the request's pass with the owner. It confirms a provisional pass, one that was issued without
 // queueing and is presented for the first time. With `renew auto` it also renews a pass after a quarter of its TTL, and

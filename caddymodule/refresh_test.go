@@ -7,6 +7,7 @@ import (
 )
 
 func TestActiveVisitorStaysInside(t *testing.T) {
+	t.Parallel()
 	s := newAnySite(t, "max_active 1;pass 10m;stay never;renew auto")
 	f := s.browser()
 	f.enter()
@@ -40,6 +41,7 @@ func TestActiveVisitorStaysInside(t *testing.T) {
 }
 
 func TestExpiredPassOfAnOngoingSessionCanRenewAndLeave(t *testing.T) {
+	t.Parallel()
 	s := newAnySite(t, "pass 10m;grace 1s;renew auto")
 	for endpoint, status := range map[string]int{"renew": http.StatusOK, "leave": http.StatusNoContent} {
 		f := s.browser()
@@ -62,6 +64,7 @@ func TestExpiredPassOfAnOngoingSessionCanRenewAndLeave(t *testing.T) {
 }
 
 func TestStayBoundsAutomaticRenewal(t *testing.T) {
+	t.Parallel()
 	s := newAnySite(t, "max_active 1;pass 10m;stay 15m;queue when_full;renew auto")
 	f := s.inside()
 	s.waiter()
@@ -74,6 +77,7 @@ func TestStayBoundsAutomaticRenewal(t *testing.T) {
 }
 
 func TestOnlyMatchingRequestsRenew(t *testing.T) {
+	t.Parallel()
 	s := newAnySite(t, "pass 10m;renew auto {\nnot path /buy/poll\n}")
 	idle, active := s.browser(), s.browser()
 	idle.enter()
@@ -87,17 +91,19 @@ func TestOnlyMatchingRequestsRenew(t *testing.T) {
 }
 
 func TestOpenStreamKeepsTheSlot(t *testing.T) {
+	t.Parallel()
 	for name, header := range map[string]http.Header{
 		"event stream": {},
 		"WebSocket":    {"Connection": {"Upgrade"}, "Upgrade": {"websocket"}},
 	} {
 		t.Run(name, func(t *testing.T) {
+			t.Parallel()
 			s := newAnySite(t, "max_active 1;pass 8s;grace 1s;renew auto")
 			f := s.browser()
 			f.enter()
 			req, _ := http.NewRequestWithContext(t.Context(), "GET", s.http+"/buy/?stream", nil)
 			req.Header = header
-			stream, err := (&http.Client{Jar: f.client.Jar}).Do(req)
+			stream, err := (&http.Client{Jar: f.client.Jar, Transport: visitorTransport}).Do(req)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -135,6 +141,7 @@ func TestRenewedPassSurvivesARestart(t *testing.T) {
 }
 
 func TestReleaseFreesTheSlot(t *testing.T) {
+	t.Parallel()
 	s := newAnySite(t, "max_active 1;pass 5m;queue when_full;renew auto;release /buy/thanks;release /receipt")
 	buyer, next := s.inside(), s.waiter()
 	buyer.get("/buy/thanks?fail")

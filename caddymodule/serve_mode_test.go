@@ -4,13 +4,12 @@ import (
 	"net/http"
 	"strings"
 	"testing"
-
-	"github.com/caddyserver/caddy/v2"
 )
 
 // In shadow mode every request reaches the site, while the room issues places, fills slots and records its decisions.
 func TestShadowModeForwardsAllRequests(t *testing.T) {
-	e := newEdge(t)
+	t.Parallel()
+	e := newChildEdge(t)
 	log := e.dir + "/access.log"
 	e.mustLoad("", "log {\n output file "+log+"\n}\n"+strings.Replace(shop, "max_active 3",
 		"max_active 1\n\t\tmode shadow", 1))
@@ -34,7 +33,7 @@ func TestShadowModeForwardsAllRequests(t *testing.T) {
 		for _, f := range fans {
 			f.navigate("/buy/")
 		}
-		r := e.callAdmin("GET", "/waiting_room/rooms/demo", "").json(t)
+		r := e.demoRoom()
 		return r["joined"] == 3.0 && r["inside"] == 1.0
 	})
 	metrics := e.callAdmin("GET", "/metrics", "").text
@@ -54,7 +53,8 @@ func TestShadowModeForwardsAllRequests(t *testing.T) {
 
 // With `mode passthrough` every request reaches the site, and the room's endpoints still work.
 func TestPassthroughByConfiguration(t *testing.T) {
-	e := newEdge(t)
+	t.Parallel()
+	e := newChildEdge(t)
 	e.mustLoad("", strings.Replace(shop, "max_active 3", "mode passthrough", 1))
 	f := e.fan()
 	if a := f.navigate("/buy/"); a.StatusCode != 200 || a.text != "the shop" || f.cookie("wr_demo_place") != "" {
@@ -70,7 +70,8 @@ func TestPassthroughByConfiguration(t *testing.T) {
 
 // Passthrough set through the admin API survives a pause, a new edition, a reload and a restart, until enforce.
 func TestAdminPassthroughPersists(t *testing.T) {
-	e := newEdge(t)
+	t.Parallel()
+	e := newChildEdge(t)
 	e.mustLoad("", shop)
 	const base = "/waiting_room/rooms/demo"
 	through := func(when string, want bool) {
@@ -97,9 +98,7 @@ func TestAdminPassthroughPersists(t *testing.T) {
 	through("a new edition", true)
 	e.mustLoad("", strings.Replace(shop, "max_active 3", "max_active 4", 1))
 	through("after a reload", true)
-	if err := caddy.Stop(); err != nil {
-		t.Fatal(err)
-	}
+	e.stop()
 	e.mustLoad("", shop)
 	through("after a restart", true)
 	if a := e.callAdmin("POST", base+"/enforce", `{"reason":"it is back"}`); a.StatusCode != 200 ||
@@ -115,15 +114,16 @@ func TestAdminPassthroughPersists(t *testing.T) {
 
 // In passthrough a hold without a pass reaches stockd, which checks passes itself.
 func TestGateIsOpenInPassthrough(t *testing.T) {
+	t.Parallel()
 	for mode, status := range map[string]int{"enforce": 403, "shadow": 418, "passthrough": 418} {
-		e := newEdge(t) // a reload would close the connection that the next POST uses
+		e := newChildEdge(t) // a reload would close the connection that the next POST uses
 		text, err := e.adapt(strings.Replace(globals, "%s", "", 1) + "HTTP {\n" +
 			strings.Replace(shop, "max_active 3", "mode "+mode, 1) + "\nrespond /v1/* 418\n}\n")
 		if err != nil {
 			t.Fatal(err)
 		}
 		const answer = `{"handler":"static_response","status_code":418}`
-		if err := loadConfig([]byte(strings.Replace(string(text), answer, `{"handler":"stockd_gate"},`+answer,
+		if err := e.loadConfig([]byte(strings.Replace(string(text), answer, `{"handler":"stockd_gate"},`+answer,
 			1))); err != nil {
 			t.Fatal(err)
 		}
@@ -136,7 +136,8 @@ func TestGateIsOpenInPassthrough(t *testing.T) {
 
 // bypass accepts a named matcher, a path and a block.
 func TestBypassSkipsRoom(t *testing.T) {
-	e := newEdge(t)
+	t.Parallel()
+	e := newChildEdge(t)
 	e.write("site/buy/status.txt", "up")
 	e.mustLoad("", "@staff header X-Staff yes\n"+strings.Replace(shop, "max_active 3", `max_active 3
 		bypass @staff

@@ -25,7 +25,8 @@ const shop = `
 `
 
 func TestStandaloneEdge(t *testing.T) {
-	e := newEdge(t)
+	t.Parallel()
+	e := newChildEdge(t)
 	e.mustLoad("", shop)
 	f := e.fan()
 	if a := f.navigate("/"); a.StatusCode != 200 || a.text != "the front page" {
@@ -95,7 +96,8 @@ func TestStandaloneEdge(t *testing.T) {
 }
 
 func TestNoJavaScript(t *testing.T) {
-	e := newEdge(t)
+	t.Parallel()
+	e := newChildEdge(t)
 	e.mustLoad("", shop)
 	f := e.fan()
 	a := f.navigate("/buy/?a=1")
@@ -146,7 +148,8 @@ func TestNoJavaScript(t *testing.T) {
 }
 
 func TestBadInput(t *testing.T) {
-	e := newEdge(t)
+	t.Parallel()
+	e := newChildEdge(t)
 	e.mustLoad("", shop)
 	f := e.fan()
 	f.join()
@@ -186,7 +189,8 @@ func TestBadInput(t *testing.T) {
 }
 
 func TestForgedAndForeignTokens(t *testing.T) {
-	e := newEdge(t)
+	t.Parallel()
+	e := newChildEdge(t)
 	e.mustLoad("", strings.ReplaceAll(shop, "file_server", "waiting_room other {\n protect /other/*\n }\n file_server"))
 	f := e.fan()
 	good := f.enter()["pass"].(string)
@@ -244,7 +248,8 @@ func checkSignature(t *testing.T, a response) {
 }
 
 func TestFrontierDocument(t *testing.T) {
-	e := newEdge(t)
+	t.Parallel()
+	e := newChildEdge(t)
 	e.mustLoad("", shop)
 	f := e.fan()
 	f.enter()
@@ -267,7 +272,8 @@ func TestFrontierDocument(t *testing.T) {
 }
 
 func TestClientCannotSpoofEdgeHeaders(t *testing.T) {
-	e := newEdge(t)
+	t.Parallel()
+	e := newChildEdge(t)
 	e.mustLoad("", `
 	waiting_room demo {
 		protect /buy/*
@@ -290,7 +296,8 @@ func TestClientCannotSpoofEdgeHeaders(t *testing.T) {
 }
 
 func TestAdmittedMatcher(t *testing.T) {
-	e := newEdge(t)
+	t.Parallel()
+	e := newChildEdge(t)
 	e.mustLoad("", `
 	@in admitted demo
 	handle @in {
@@ -316,9 +323,10 @@ func TestAdmittedMatcher(t *testing.T) {
 
 // The frontier stream delivers documents, and ends with a retry delay on a reload.
 func TestStream(t *testing.T) {
-	e := newEdge(t)
+	t.Parallel()
+	e := newChildEdge(t)
 	e.mustLoad("", shop)
-	resp, err := http.Get(e.http + "/.wr/v1/demo/frontier/stream")
+	resp, err := e.fan().client.Get(e.http + "/.wr/v1/demo/frontier/stream")
 	if err != nil {
 		t.Fatal(err)
 	}

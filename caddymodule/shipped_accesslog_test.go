@@ -11,14 +11,15 @@ import (
 
 // The shipped access_log snippet must redact every token that grants access to an order or a ticket.
 func TestAccessLogHasNoTokens(t *testing.T) {
+	t.Parallel()
 	snippet := regexp.MustCompile(`(?ms)^\(access_log\) \{$.*?^\}$`).FindString(read(t, "../Caddyfile"))
-	e := newEdge(t)
+	e := newChildEdge(t)
 	text, err := e.adapt(fmt.Sprintf(globals, "") + snippet +
 		"\nHTTP {\nimport access_log DIR/access.log\nrespond ok\n}\n")
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := loadConfig(text); err != nil {
+	if err := e.loadConfig(text); err != nil {
 		t.Fatal(err)
 	}
 	headers := []string{"User-Agent", "somebody"}

@@ -5,29 +5,26 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
-	"github.com/caddyserver/caddy/v2"
-	"github.com/caddyserver/caddy/v2/caddyconfig"
 	"github.com/caddyserver/caddy/v2/caddyconfig/caddyfile"
 )
 
 // The repository's Caddyfile is formatted, adapts, and starts with the test's ports and files.
 func TestShippedCaddyfile(t *testing.T) {
-	e := newEdge(t)
+	t.Parallel()
+	e := newChildEdge(t)
 	c := newNodes(t, 1)
 	c.start(0)
 	port, admin := freePort(t), freePort(t)
 	e.http = fmt.Sprintf("http://127.0.0.1:%d", port)
-	for name, value := range map[string]string{
+	environment := map[string]string{
 		"HTTP_PORT": fmt.Sprint(port), "HTTPS_PORT": fmt.Sprint(freePort(t)), "CADDY_ADMIN": "unix/" + e.admin,
 		"ADMIN_PORT":     fmt.Sprint(admin),
 		"ROOM_KEYS_FILE": e.write("room.keys", string(c.keys)), "INTERNAL_KEY_FILE": e.write("internal.key", nodesKey),
 		"SITE": fmt.Sprintf("127.0.0.1:%d", freePort(t)), "STOCKD_NODES": "http://" + c.internal[0],
-		"XDG_DATA_HOME": e.dir, "XDG_CONFIG_HOME": e.dir,
-	} {
-		t.Setenv(name, value)
 	}
 	text, err := os.ReadFile("../Caddyfile")
 	if err != nil {
@@ -35,6 +32,9 @@ func TestShippedCaddyfile(t *testing.T) {
 	}
 	if formatted := caddyfile.Format(text); !bytes.Equal(formatted, text) {
 		t.Errorf("run `caddy fmt --overwrite Caddyfile`; it should be\n%s", formatted)
+	}
+	for name, value := range environment { // t.Setenv would make the test serial
+		text = regexp.MustCompile(`\{\$`+name+`(:[^}]*)?\}`).ReplaceAllLiteral(text, []byte(value))
 	}
 	e.loadDemo(text)
 	f := e.fan()
@@ -46,7 +46,7 @@ func TestShippedCaddyfile(t *testing.T) {
 		t.Errorf("a hold without a pass: %d", a.StatusCode)
 	}
 	f.enter()
-	if got := e.callAdmin("GET", "/waiting_room/rooms/demo", "").json(t); got["owner"] != "stockd" {
+	if got := e.demoRoom(); got["owner"] != "stockd" {
 		t.Errorf("the room: %v", got)
 	}
 	if a := f.get("/buy/"); a.StatusCode != 502 {
@@ -56,8 +56,7 @@ func TestShippedCaddyfile(t *testing.T) {
 		t.Errorf("the admin path at the shop's address was not passed to the site: %d", a.StatusCode)
 	}
 	e.http = fmt.Sprintf("http://127.0.0.1:%d", admin)
-	// This test's nodes serve no API, so 503 shows that the request was routed to a node.
-	if a := e.fan().get("/admin"); a.StatusCode != 503 {
+	if a := e.fan().get("/admin"); a.StatusCode != apiStatus {
 		t.Errorf("the admin port returned %d instead of routing to a node", a.StatusCode)
 	}
 }
@@ -65,14 +64,14 @@ func TestShippedCaddyfile(t *testing.T) {
 // loadDemo starts a Caddyfile that has the demo's sites and reads its other settings from the environment.
 func (e *edge) loadDemo(text []byte) {
 	e.t.Helper()
-	config, warnings, err := caddyconfig.GetAdapter("caddyfile").Adapt(text, map[string]any{"filename": "Caddyfile"})
+	config, warnings, err := adaptCaddyfile(string(text))
 	if err != nil || len(warnings) > 0 {
 		e.t.Fatalf("%v %v", warnings, err)
 	}
 	// Do not use the real storage of the user who runs the tests.
 	config = bytes.Replace(config, []byte(`{`), fmt.Appendf(nil, `{"storage":{"module":"file_system","root":%q},`,
 		e.dir+"/storage"), 1)
-	if err := caddy.Load(config, true); err != nil {
+	if err := e.loadConfig(config); err != nil {
 		e.t.Fatal(err)
 	}
 	// Caddy creates certificates in the background and does not wait for that when it stops. Wait here, or they would be
@@ -87,7 +86,8 @@ func (e *edge) loadDemo(text []byte) {
 
 // TestManualCaddyfile starts the edge from docs/operate/install.md with the test's addresses and files.
 func TestManualCaddyfile(t *testing.T) {
-	e := newEdge(t)
+	t.Parallel()
+	e := newChildEdge(t)
 	c := newNodes(t, 1)
 	c.start(0)
 	c.global(e, "manual") // writes the key files
@@ -101,11 +101,11 @@ func TestManualCaddyfile(t *testing.T) {
 		"http://"+c.internal[0], "tickets.example.com {", "HTTP {", "spring-tour", "demo", "127.0.0.1:7401",
 		fmt.Sprintf("127.0.0.1:%d", freePort(t))).Replace(text)
 	config, err := e.adapt(strings.Replace(text, "{\n",
-		"{\nadmin ADMIN\npersist_config off\nstorage file_system DIR/storage\n", 1))
+		"{\nadmin ADMIN\npersist_config off\ndefault_bind 127.0.0.1\nstorage file_system DIR/storage\n", 1))
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := loadConfig(config); err != nil {
+	if err := e.loadConfig(config); err != nil {
 		t.Fatal(err)
 	}
 	e.waitForRoom()

@@ -8,7 +8,8 @@ import (
 )
 
 func TestSiteCommandSelectsItsRoom(t *testing.T) {
-	e := newEdge(t)
+	t.Parallel()
+	e := newChildEdge(t)
 	site := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if room := r.URL.Query().Get("room"); room != "" {
 			w.Header().Set("Wr-Command", "release")
@@ -34,7 +35,8 @@ func TestSiteCommandSelectsItsRoom(t *testing.T) {
 }
 
 func TestHoldsOfOtherEventsNeedNoPassAtTheEdge(t *testing.T) {
-	c, e := newNodes(t, 1), newEdge(t)
+	t.Parallel()
+	c, e := newNodes(t, 1), newChildEdge(t)
 	c.start(0)
 	api := "\n}\nstockd /v1/* " + startEchoNode(t, new(atomic.Int64)) + " {\nkey " + e.write("api.key", "secret") + "\n}"
 	hold := func(event string) int { return e.fan().do("POST", "/v1/events/"+event+"/holds", "{}").StatusCode }
@@ -51,7 +53,8 @@ func TestHoldsOfOtherEventsNeedNoPassAtTheEdge(t *testing.T) {
 }
 
 func TestHoldCarriesThePassOfItsEventsRoom(t *testing.T) {
-	c, e := newNodes(t, 1), newEdge(t)
+	t.Parallel()
+	c, e := newNodes(t, 1), newChildEdge(t)
 	c.start(0)
 	e.mustLoad(c.global(e, "a"), "route {\n"+
 		"waiting_room demo {\nprotect /buy/*\nrate 200\nevent arena\nevent_path /buy/demo/*\n}\n"+

@@ -24,9 +24,8 @@ func startEchoNode(t *testing.T, requests *atomic.Int64) string {
 		fmt.Fprint(w, "{}")
 	}))
 	t.Cleanup(api.Close)
-	var polled atomic.Bool
 	internal := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if polled.Swap(true) {
+		if r.URL.Query().Get("since") != "" {
 			<-r.Context().Done() // long poll without changes
 			return
 		}
@@ -38,10 +37,11 @@ func startEchoNode(t *testing.T, requests *atomic.Int64) string {
 }
 
 func TestStockdOrigins(t *testing.T) {
+	t.Parallel()
 	const allowed, second, other = "https://www.example.com", "http://localhost:3000", "https://blog.example.com"
 	var requests atomic.Int64
 	node := startEchoNode(t, &requests)
-	e := newEdge(t)
+	e := newChildEdge(t)
 	e.mustLoad("", fmt.Sprintf(`
 	waiting_room demo {
 		protect /buy/*

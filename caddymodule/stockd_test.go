@@ -8,7 +8,6 @@ import (
 	"net/http/httptest"
 	"strconv"
 	"strings"
-	"sync/atomic"
 	"testing"
 	"time"
 
@@ -17,10 +16,14 @@ import (
 
 // TestStockdDirective sends requests through the edge to two fake nodes that implement routing, ownership and passes.
 func TestStockdDirective(t *testing.T) {
-	e := newEdge(t)
+	t.Parallel()
+	e := newChildEdge(t)
 	key := e.write("internal.key", "a shared secret\n")
 	api := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		body, _ := io.ReadAll(r.Body)
+		if r.URL.Query().Has("crash") {
+			panic(http.ErrAbortHandler)
+		}
 		w.Header().Set("Content-Type", "application/json")
 		w.WriteHeader(http.StatusCreated)
 		_ = json.NewEncoder(w).Encode(map[string]string{
@@ -31,13 +34,12 @@ func TestStockdDirective(t *testing.T) {
 		})
 	}))
 	defer api.Close()
-	var requests atomic.Int64
 	internal := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.Header.Get("X-Stockd-Internal-Key") != "a shared secret" {
 			w.WriteHeader(http.StatusUnauthorized)
 			return
 		}
-		if requests.Add(1) > 1 {
+		if r.URL.Query().Get("since") != "" {
 			<-r.Context().Done() // long poll without changes
 			return
 		}
@@ -87,9 +89,8 @@ func TestStockdDirective(t *testing.T) {
 	if a := f.get("/other"); a.text != "site" {
 		t.Errorf("the site: %q", a.text)
 	}
-	api.Close()
-	if a := f.do("GET", "/v1/events/arena", ""); a.StatusCode != 503 ||
+	if a := f.do("POST", "/v1/events/arena/holds?crash", "{}"); a.StatusCode != 503 ||
 		a.Header.Get("Content-Type") != "application/problem+json" {
-		t.Errorf("with stockd down: %d %s", a.StatusCode, a.text)
+		t.Errorf("when the node drops the connection: %d %s", a.StatusCode, a.text)
 	}
 }

@@ -3,18 +3,14 @@ package caddymodule
 import (
 	"testing"
 	"time"
-
-	"github.com/caddyserver/caddy/v2"
-
-	"ticketrush/caddymodule/line"
 )
 
 // Tokens are valid by the owner's clock, however far the edge's clock is off.
 func TestTokensUseOwnerClock(t *testing.T) {
+	t.Parallel()
 	for _, ahead := range []time.Duration{-40 * time.Hour, 40 * time.Hour} {
-		line.OwnersNow = func() time.Time { return time.Now().Add(ahead) }
-		t.Cleanup(func() { line.OwnersNow = time.Now })
-		e := newEdge(t)
+		e := newChildEdge(t)
+		e.setClock(testClock{Offset: ahead})
 		e.mustLoad("", shop)
 		f, plain := e.fan(), e.fan()
 		f.join()
@@ -27,9 +23,6 @@ func TestTokensUseOwnerClock(t *testing.T) {
 				t.Errorf("%v ahead: status %d with a pass", ahead, a.StatusCode)
 			}
 			e.until("a browser without JavaScript is inside", func() bool { return plain.navigate("/buy/").StatusCode == 200 })
-		}
-		if err := caddy.Stop(); err != nil { // a reload would keep the room, whose clock never jumps
-			t.Fatal(err)
 		}
 	}
 }

@@ -9,7 +9,8 @@ import (
 
 // A browser that submits a form without a valid pass gets a page that links back. Other clients get a problem document.
 func TestFormWithoutPassGetsExplanation(t *testing.T) {
-	e := newEdge(t)
+	t.Parallel()
+	e := newChildEdge(t)
 	e.mustLoad("", shop)
 	const form, html = "application/x-www-form-urlencoded", "text/html,*/*;q=0.8"
 	from := e.http + "/buy/seats?row=7"
@@ -36,7 +37,8 @@ func TestFormWithoutPassGetsExplanation(t *testing.T) {
 
 // A frame gets a page that other sites may embed, with a link that opens the waiting page in a new tab.
 func TestFrameGetsLinkToWaitingPage(t *testing.T) {
-	e := newEdge(t)
+	t.Parallel()
+	e := newChildEdge(t)
 	e.mustLoad("", strings.Replace(shop, "rate 200", `title "Spring & tour"`, 1))
 	a := e.fan().do("GET", "/buy/?a=1&b=2", "", "Sec-Fetch-Dest", "iframe", "Accept-Language", "de")
 	if !strings.Contains(a.text, `href="/buy/?a=1&amp;b=2" target="_blank"`) ||

@@ -3,7 +3,8 @@ package caddymodule
 import "testing"
 
 func TestHTMXRejectionRedirectsToThePage(t *testing.T) {
-	e := newEdge(t)
+	t.Parallel()
+	e := newChildEdge(t)
 	e.mustLoad("", shop)
 	const page = "/.wr/v1/demo/page"
 	current := []string{"HX-Current-URL", e.http + "/events?a=1#/top"}

@@ -9,7 +9,8 @@ import (
 const chromiumAccept = "text/html,application/xhtml+xml,application/xml;q=0.9,image/avif,image/webp,*/*;q=0.8"
 
 func TestServiceWorkerNavigationGetsThePage(t *testing.T) {
-	e := newEdge(t)
+	t.Parallel()
+	e := newChildEdge(t)
 	e.mustLoad("", shop)
 	for name, c := range map[string]struct {
 		dest, mode, accept string

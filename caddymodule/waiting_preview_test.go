@@ -7,7 +7,8 @@ import (
 )
 
 func TestPreviewFetcherGetsOpenGraphTagsAndNoPlace(t *testing.T) {
-	e := newEdge(t)
+	t.Parallel()
+	e := newChildEdge(t)
 	e.mustLoad("", shopAbout(`about "Rock & Roll" {; venue Dome; starts 2027-02-18T19:00:00Z; image /poster.jpg; }`))
 	for agent, accept := range map[string]string{
 		"facebookexternalhit/1.1 (+http://www.facebook.com/externalhit_uatext.php)": "*/*",
@@ -44,7 +45,8 @@ func TestPreviewFetcherGetsOpenGraphTagsAndNoPlace(t *testing.T) {
 }
 
 func TestPreviewWithoutAnEventUsesTheTitle(t *testing.T) {
-	e := newEdge(t)
+	t.Parallel()
+	e := newChildEdge(t)
 	e.mustLoad("", shopAbout(`title "Spring sale"`))
 	text := e.fan().do("GET", "/buy/", "", "User-Agent", "WhatsApp/2").text
 	if !strings.Contains(text, `"og:title" content="Spring sale"`) || strings.Contains(text, "og:image") ||

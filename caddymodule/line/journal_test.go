@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/caddyserver/certmagic"
+
+	"ticketrush/internal/testkit"
 )
 
 // The lock of a dead process is taken over immediately, and that of a running process is not.
@@ -23,7 +25,7 @@ func TestLockOfDeadProcessIsTakenOver(t *testing.T) {
 		t.Fatal("the lock of a running process was taken over")
 	}
 	first.ownerFile.Close() // simulates a kill: the flock is released, while the storage lock still looks fresh
-	later, cancel := context.WithTimeout(t.Context(), time.Minute)
+	later, cancel := context.WithTimeout(t.Context(), testkit.Timeout)
 	defer cancel()
 	if err := second.lock(later, func() {}); err != nil {
 		t.Fatalf("the lock of a dead process: %v", err)

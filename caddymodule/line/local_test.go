@@ -6,6 +6,7 @@ import (
 
 	"go.uber.org/zap"
 
+	"ticketrush/internal/testkit"
 	"ticketrush/room"
 )
 
@@ -24,7 +25,7 @@ func TestSupplyDoesNotTakeOwnerLock(t *testing.T) {
 		if s == nil || s.Left != 7 {
 			t.Errorf("supply = %+v, want 7 left", s)
 		}
-	case <-time.After(10 * time.Second):
+	case <-time.After(testkit.Timeout):
 		t.Error("supply blocked on the owner's lock")
 	}
 }

@@ -3,6 +3,7 @@ package line
 import (
 	"context"
 	"testing"
+	"testing/synctest"
 
 	"ticketrush/caddymodule/botfilter"
 	"ticketrush/room"
@@ -27,13 +28,15 @@ func (r *reportRecorder) Sync(_ context.Context, p *room.Report) (*room.Answer, 
 // places for an outage.
 func TestFrontierPollIsReportedAsTraffic(t *testing.T) {
 	t.Parallel()
-	k, owner := New("idle", "a"), &reportRecorder{}
-	k.owner, k.Networks = owner, botfilter.NewNetworks(make([]byte, 32))
-	if k.sync(t.Context()); !owner.last.Idle {
-		t.Error("an edge without visitors is not idle")
-	}
-	k.Frontier()
-	if k.sync(t.Context()); owner.last.Idle {
-		t.Error("the edge is idle after a poll")
-	}
+	synctest.Test(t, func(t *testing.T) {
+		k, owner := New("idle", "a"), &reportRecorder{}
+		k.owner, k.Networks = owner, botfilter.NewNetworks(make([]byte, 32))
+		if k.sync(t.Context()); !owner.last.Idle {
+			t.Error("an edge without visitors is not idle")
+		}
+		k.Frontier()
+		if k.sync(t.Context()); owner.last.Idle {
+			t.Error("the edge is idle after a poll")
+		}
+	})
 }
