@@ -149,6 +149,9 @@ func (p Point) MarshalJSON() ([]byte, error) { return p.append(nil), nil }
 
 // UnmarshalJSON reads ["rank", count].
 func (p *Point) UnmarshalJSON(text []byte) error {
+	if p.parseCompact(text) {
+		return nil
+	}
 	var rank string
 	pair := [2]any{&rank, &p.Count}
 	if err := json.Unmarshal(text, &pair); err != nil {
@@ -157,6 +160,16 @@ func (p *Point) UnmarshalJSON(text []byte) error {
 	var err error
 	p.Rank, err = strconv.ParseUint(rank, 10, 64)
 	return err
+}
+
+// parseCompact reads a point without whitespace, as owners write it. Every sync has hundreds of points, and a JSON
+// decoder for each would be most of the cost of reading a document.
+func (p *Point) parseCompact(text []byte) bool {
+	rank, count, _ := bytes.Cut(bytes.TrimPrefix(text, []byte(`["`)), []byte(`",`))
+	var rankErr, countErr error
+	p.Rank, rankErr = strconv.ParseUint(string(rank), 10, 64)
+	p.Count, countErr = strconv.ParseUint(string(bytes.TrimSuffix(count, []byte("]"))), 10, 64)
+	return rankErr == nil && countErr == nil
 }
 
 // MarshalJSON encodes s as [seconds, milliseconds]. The seconds are null in the last row of a table.

@@ -1,6 +1,7 @@
 package room
 
 import (
+	"encoding/json"
 	"slices"
 	"testing"
 
@@ -82,4 +83,19 @@ func TestRanksIncrease(t *testing.T) {
 			}
 		}
 	})
+}
+
+func TestPointIsReadWithAnySpacing(t *testing.T) {
+	t.Parallel()
+	for _, text := range []string{`["18446744073709551615",7]`, `[ "18446744073709551615" , 7 ]`} {
+		var p Point
+		if err := json.Unmarshal([]byte(text), &p); err != nil || p != (Point{Rank: 1<<64 - 1, Count: 7}) {
+			t.Errorf("%s: got %+v, %v", text, p, err)
+		}
+	}
+	for _, text := range []string{`["18446744073709551616",7]`, `["1",-7]`, `["x",7]`, `[1,7]`} {
+		if err := json.Unmarshal([]byte(text), new(Point)); err == nil {
+			t.Errorf("%s is accepted", text)
+		}
+	}
 }
