@@ -62,18 +62,24 @@ func readProse(t *testing.T, file string) string {
 	return codeBlock.ReplaceAllString(readFile(t, file), "")
 }
 
-func hasAnchor(markdown, anchor string) bool {
-	return slices.ContainsFunc(heading.FindAllStringSubmatch(markdown, -1), func(m []string) bool {
-		return strings.ReplaceAll(notInAnchor.ReplaceAllString(strings.ToLower(m[1]), ""), " ", "-") == anchor
-	})
+func anchorsOf(markdown string) (anchors []string) {
+	for _, m := range heading.FindAllStringSubmatch(markdown, -1) {
+		anchors = append(anchors, strings.ReplaceAll(notInAnchor.ReplaceAllString(strings.ToLower(m[1]), ""), " ", "-"))
+	}
+	return anchors
 }
 
 // TestLinksResolve checks the targets and anchors of relative links. The package contains docs/ without the source,
 // so the manual must not link outside itself.
 func TestLinksResolve(t *testing.T) {
 	t.Parallel()
-	for _, file := range projectFiles(t, ".", "*.md") {
-		for _, m := range markdownLink.FindAllStringSubmatch(readProse(t, file), -1) {
+	files, prose, anchors := projectFiles(t, ".", "*.md"), map[string]string{}, map[string][]string{}
+	for _, file := range files {
+		prose[file] = readProse(t, file)
+		anchors[file] = anchorsOf(prose[file])
+	}
+	for _, file := range files {
+		for _, m := range markdownLink.FindAllStringSubmatch(prose[file], -1) {
 			target, anchor := file, m[2]
 			if m[1] != "" {
 				target = path.Join(path.Dir(file), m[1])
@@ -84,7 +90,7 @@ func TestLinksResolve(t *testing.T) {
 				t.Errorf("%s links to %s, which does not exist", file, m[1])
 			case strings.HasPrefix(file, "docs/") && !strings.HasPrefix(target, "docs/"):
 				t.Errorf("%s links to %s, which is not in the packaged manual", file, m[1])
-			case anchor != "" && !hasAnchor(readProse(t, target), anchor):
+			case anchor != "" && !slices.Contains(anchors[target], anchor):
 				t.Errorf("%s links to #%s, which is not a heading of %s", file, anchor, target)
 			}
 		}
@@ -103,9 +109,14 @@ func TestLinksInMessagesResolve(t *testing.T) {
 		}
 	}
 	for _, file := range projectFiles(t, ".", "*.go", "*.sql", "*.js", "*.yaml", "*.toml", "*.sh", "*.md", "*file") {
-		for _, m := range manualPath.FindAllStringSubmatch(readFile(t, file), -1) {
-			if !exists(m[1]) {
-				t.Errorf("%s mentions %s, which does not exist", file, m[1])
+		for line := range strings.Lines(readFile(t, file)) {
+			if !strings.Contains(line, "docs/") { // much faster than the regular expression
+				continue
+			}
+			for _, m := range manualPath.FindAllStringSubmatch(line, -1) {
+				if !exists(m[1]) {
+					t.Errorf("%s mentions %s, which does not exist", file, m[1])
+				}
 			}
 		}
 	}

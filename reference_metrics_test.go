@@ -175,6 +175,9 @@ func enclosingHelper(s source, constructor *ast.CallExpr, stack []ast.Node) metr
 func (h metricHelper) metrics(t *testing.T, all []source) (metrics []metric) {
 	t.Helper()
 	for _, s := range all {
+		if !strings.Contains(s.text, h.name+"(") {
+			continue
+		}
 		ast.Inspect(s.file, func(n ast.Node) bool {
 			call, ok := n.(*ast.CallExpr)
 			if !ok || !h.isCalledBy(s, call) {
