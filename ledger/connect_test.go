@@ -9,8 +9,6 @@ import (
 	"testing"
 	"time"
 
-	"ticketrush/internal/pgtest"
-	"ticketrush/internal/testkit"
 	"ticketrush/ledger"
 	"ticketrush/stockd/stock"
 )
@@ -51,73 +49,6 @@ func nodeUser(t *testing.T, dsn, name, attributes string) string {
 		attributes + " IN ROLE ledger_stockd, ledger_checkout")
 	noError(t, err)
 	return dsn + " user=" + name
-}
-
-func TestLedgerWithStandby(t *testing.T) {
-	t.Parallel()
-	ctx := t.Context()
-	testkit.NeedPostgres(t)
-	primary, err := pgtest.Start(ctx)
-	noError(t, err)
-	defer primary.Close()
-	dsn := pgtest.DSN("postgres", primary.Addr())
-	noError(t, migrated(ctx, dsn))
-	node := nodeUser(t, dsn, "node", "")
-	wantWarnings(t, openWith(t, node, ledger.Options{}).Warnings())
-	standby, err := primary.NewStandby(ctx, pgtest.Asynchronous)
-	noError(t, err)
-	defer standby.Close()
-
-	t.Run("warnings", func(t *testing.T) {
-		db := openWith(t, node, ledger.Options{})
-		wantWarnings(t, db.Warnings(), "asynchronous")
-		noError(t, primary.SetMode(ctx, pgtest.Synchronous))
-		warnings, err := db.ReplicationWarnings(ctx)
-		noError(t, err)
-		wantWarnings(t, warnings)
-		for _, weak := range []string{"local", "remote_write"} {
-			wantWarnings(t, openWith(t, node+" synchronous_commit="+weak, ledger.Options{}).Warnings(), weak)
-		}
-	})
-
-	t.Run("Open rejects a standby", func(t *testing.T) {
-		// With several hosts a promotion may follow, so a node waits.
-		for dsn, waits := range map[string]bool{
-			pgtest.DSN("postgres", standby.Addr()):                 false,
-			pgtest.DSN("postgres", standby.Addr(), standby.Addr()): true,
-		} {
-			_, err := ledger.Open(ctx, dsn, ledger.Options{AllowNoFsync: true})
-			if err == nil || !strings.Contains(err.Error(), "is a standby") || errors.Is(err, ledger.ErrUnavailable) != waits {
-				t.Errorf("%s: %v", dsn, err)
-			}
-		}
-	})
-
-	t.Run("a resent batch leaves no waiting backend", func(t *testing.T) {
-		noError(t, primary.SetMode(ctx, pgtest.Synchronous))
-		b := newBench(t, dsn)
-		noError(t, standby.StopReplication(ctx))
-		_, h := b.hold(seatID(0))
-		batch, stalled, done := b.batch(h), b.lane, make(chan error)
-		go func() {
-			_, err := stalled.Flush(batch)
-			done <- err
-		}()
-		noError(t, primary.Await(ctx, "SELECT count(*) = 1 FROM pg_stat_activity WHERE wait_event = 'SyncRep'"))
-		noError(t, stalled.Close())
-		if err := <-done; !errors.Is(err, ledger.ErrUnknown) {
-			t.Fatalf("the stalled flush returned %v", err)
-		}
-		b.openLane()
-		defer time.AfterFunc(30*time.Second, func() { b.lane.Close() }).Stop()
-		if _, err := b.lane.Flush(batch); !errors.Is(err, ledger.ErrUnknown) || !strings.Contains(err.Error(), "55P03") {
-			t.Fatalf("the resent flush returned %v, want a lock timeout", err)
-		}
-		noError(t, standby.Follow(ctx, primary))
-		if results, err := b.lane.Flush(batch); err != nil || !results[0].Resent {
-			t.Fatalf("after the standby's return: %+v, %v", results, err)
-		}
-	})
 }
 
 func TestUnconfirmedLedgerRunsOnlyProbe(t *testing.T) {

@@ -1,48 +1,31 @@
+//go:build fault
+
 package ledger_test
 
 import (
 	"context"
 	"errors"
-	"sync"
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/google/uuid"
 
+	"ticketrush/internal/pgtest"
 	"ticketrush/internal/testkit"
+	"ticketrush/internal/testkit/ledgertest"
 	"ticketrush/ledger"
-	"ticketrush/ledger/pgdev"
+	"ticketrush/ledger/reconcile"
 	"ticketrush/stockd/owner"
 	"ticketrush/stockd/stock"
 )
-
-// startDurableServer starts a dedicated server with fsync on, which the test may kill.
-func startDurableServer(t testing.TB) (*pgdev.Server, string) {
-	t.Helper()
-	testkit.NeedPostgres(t)
-	server, err := pgdev.Start(t.Context(), pgdev.Options{Durable: true})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		if err := server.Stop(); err != nil {
-			t.Error(err)
-		}
-	})
-	if err := server.Exec(t.Context(), "postgres", "CREATE DATABASE crash"); err != nil {
-		t.Fatal(err)
-	}
-	if err := migrated(t.Context(), server.DSN("crash")); err != nil {
-		t.Fatal(err)
-	}
-	return server, server.DSN("crash")
-}
 
 // The server is killed with SIGKILL during flushes, several times, and the owner resends each batch with an unknown
 // outcome. Every acknowledged batch must be stored exactly once, and the ledger must reconcile.
 func TestServerKilledInTheMiddleOfFlushes(t *testing.T) {
 	t.Parallel()
-	server, dsn := startDurableServer(t)
+	server := ledgertest.StartServer(t)
+	dsn := server.DSN("postgres")
 	b := newBench(t, dsn)
 	const kills = 5
 	acked := map[int64]bool{}
@@ -116,7 +99,8 @@ func (b *bench) accept(f *owner.Batch, r owner.WorkResult, acked map[int64]bool)
 // After a server restart, a flush on the broken lane returns ErrUnknown.
 func TestServerRestarts(t *testing.T) {
 	t.Parallel()
-	server, dsn := startDurableServer(t)
+	server := ledgertest.StartServer(t)
+	dsn := server.DSN("postgres")
 	b := newBench(t, dsn)
 	_, first := b.hold(seatID(0))
 	b.want(b.flush(first), applied)
@@ -131,44 +115,6 @@ func TestServerRestarts(t *testing.T) {
 	b.openLane()
 	b.want(b.send(f), applied)
 	b.wantClean()
-}
-
-// Closing a lane aborts a hung flush. Its outcome is unknown until the batch is resent.
-func TestLaneClosedDuringFlush(t *testing.T) {
-	t.Parallel()
-	b := newBench(t, database(t).DSN)
-	tx, err := b.db.SQL().BeginTx(t.Context(), nil)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer tx.Rollback()
-	if _, err := tx.Exec(`SELECT 1 FROM ledger.part WHERE part = $1 FOR NO KEY UPDATE`, testPart); err != nil {
-		t.Fatal(err)
-	}
-	_, h := b.hold(seatID(0))
-	f := b.batch(h)
-	lane := b.lane
-	failed := make(chan error)
-	go func() {
-		_, err := lane.Flush(f)
-		failed <- err
-	}()
-	b.waitBlocked(1)
-	if err := lane.Close(); err != nil {
-		t.Fatal(err)
-	}
-	if err := <-failed; !errors.Is(err, ledger.ErrUnknown) {
-		t.Fatalf("the flush gives %v, want ErrUnknown", err)
-	}
-	if err := tx.Rollback(); err != nil {
-		t.Fatal(err)
-	}
-	b.openLane()
-	b.want(b.send(f), applied) // the first attempt may have committed
-	b.wantClean()
-	if _, err := lane.Flush(b.batch(h)); !errors.Is(err, ledger.ErrUnknown) {
-		t.Errorf("a flush on a closed lane gives %v", err)
-	}
 }
 
 // waitBlocked returns once the given number of connections are waiting for a lock.
@@ -187,36 +133,6 @@ func (b *bench) waitBlocked(connections int) {
 			return
 		}
 	}
-}
-
-// Two owners that serve the same buyers concurrently enforce limits exactly, without deadlocks.
-func TestLimitsAcrossConcurrentLanes(t *testing.T) {
-	t.Parallel()
-	b := newBench(t, database(t).DSN)
-	b.exec(`UPDATE ledger.part SET session = $1, epoch = 1 WHERE part BETWEEN 200 AND 203`, b.session)
-	b.exec(`INSERT INTO ledger.part_epochs(part, epoch, session, start_seq) SELECT p, 1, $1, 0
-		FROM generate_series(200, 203) p`, b.session)
-	b.exec(`INSERT INTO ledger.segments(event, segment, part, section, name, area, score, home, opened, capacity)
-		SELECT $1, 10 + i, 200 + i, 'F', 'zone ' || i, true, 0, 10 + i, 5000, 5000 FROM generate_series(0, 3) i`, b.event)
-	buyers := []uuid.UUID{uuid.New(), uuid.New(), uuid.New()}
-	const limit, rounds = 7, 25
-	var wg sync.WaitGroup
-	for part := range stock.PartitionID(4) {
-		lane, err := b.db.OpenLane(t.Context())
-		if err != nil {
-			t.Fatal(err)
-		}
-		t.Cleanup(func() { lane.Close() })
-		wg.Go(func() { b.race(lane, part, buyers, limit, rounds) })
-	}
-	wg.Wait()
-	if n := b.queryInt(`SELECT count(*) FROM ledger.quota WHERE n > $1`, limit); n != 0 {
-		t.Errorf("%d buyers are over their limit", n)
-	}
-	if n := b.queryInt(`SELECT sum(n) FROM ledger.quota`); n < 3*(limit-2) {
-		t.Errorf("the buyers have %d in all: they could not use their limits", n)
-	}
-	b.wantClean()
 }
 
 // race holds units for all buyers in its own order, and occasionally releases them.
@@ -267,4 +183,151 @@ func (b *bench) race(lane *ledger.Lane, part stock.PartitionID, buyers []uuid.UU
 			}
 		}
 	}
+}
+
+// While the server is down, every call returns ErrUnavailable and none hangs.
+func TestUnavailable(t *testing.T) {
+	t.Parallel()
+	server := ledgertest.StartServer(t)
+	dsn := server.DSN("postgres")
+	b := newBench(t, dsn)
+	if err := server.Kill(); err != nil {
+		t.Fatal(err)
+	}
+	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
+	defer cancel()
+	if _, err := b.db.Events(ctx); !errors.Is(err, ledger.ErrUnavailable) {
+		t.Errorf("events: %v", err)
+	}
+	if _, err := b.db.Claim(ctx, b.session, "n1", []stock.PartitionID{1}); !errors.Is(err, ledger.ErrUnavailable) {
+		t.Errorf("claim: %v", err)
+	}
+	if _, err := b.db.SessionRenew(ctx, b.session, time.Minute); !errors.Is(err, ledger.ErrUnavailable) {
+		t.Errorf("renew: %v", err)
+	}
+	if _, err := b.db.CatalogVersion(ctx); !errors.Is(err, ledger.ErrUnavailable) {
+		t.Errorf("a query of one row: %v", err)
+	}
+	if err := b.db.CatalogBump(ctx); !errors.Is(err, ledger.ErrUnavailable) {
+		t.Errorf("a statement without rows: %v", err)
+	}
+	if _, err := b.db.OpenLane(ctx); !errors.Is(err, ledger.ErrUnavailable) {
+		t.Errorf("open a lane: %v", err)
+	}
+	if _, err := reconcile.Run(ctx, b.db, reconcile.Options{}); !errors.Is(err, ledger.ErrUnavailable) {
+		t.Errorf("reconcile: %v", err)
+	}
+	if err := server.Resume(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := b.db.Events(ctx); err != nil {
+		t.Errorf("after the return: %v", err)
+	}
+}
+
+// The server is killed during appends, several times. Every acknowledged batch is stored once, and the room resumes
+// with the batch whose outcome was unknown.
+func TestServerKilledInTheMiddleOfRoomAppends(t *testing.T) {
+	t.Parallel()
+	server := ledgertest.StartServer(t)
+	dsn := server.DSN("postgres")
+	b := newRoomBench(t, dsn)
+	resent := 0
+	for range 4 {
+		killed := make(chan error, 1)
+		var batch *ledger.RoomBatch
+		var unknown error
+		for i := 0; unknown == nil; i++ {
+			if i == 15 {
+				go func() { killed <- server.Kill() }()
+			}
+			batch = b.next()
+			if unknown = b.lane.Append(b.owner, batch); unknown == nil {
+				b.seq++
+			}
+		}
+		if !errors.Is(unknown, ledger.ErrUnknown) {
+			t.Fatal(unknown)
+		}
+		if err := errors.Join(<-killed, server.Resume(context.WithoutCancel(t.Context()))); err != nil {
+			t.Fatal(err)
+		}
+		if b.queryInt(`SELECT count(*) FROM ledger.room_batches`) > int(b.seq) {
+			resent++
+		}
+		b.openRoomLane()
+		if err := b.lane.Append(b.owner, batch); err != nil {
+			t.Fatalf("after %v the batch is sent again and gives %v", unknown, err)
+		}
+		b.seq++
+		b.wantBatches(0, b.seq)
+	}
+	t.Logf("%d batches; %d of 4 unknown ones were written", b.seq, resent)
+}
+
+func TestLedgerWithStandby(t *testing.T) {
+	t.Parallel()
+	ctx := t.Context()
+	testkit.NeedPostgres(t)
+	primary, err := pgtest.Start(ctx)
+	noError(t, err)
+	defer primary.Close()
+	dsn := pgtest.DSN("postgres", primary.Addr())
+	noError(t, migrated(ctx, dsn))
+	node := nodeUser(t, dsn, "node", "")
+	wantWarnings(t, openWith(t, node, ledger.Options{}).Warnings())
+	standby, err := primary.NewStandby(ctx, pgtest.Asynchronous)
+	noError(t, err)
+	defer standby.Close()
+
+	t.Run("warnings", func(t *testing.T) {
+		db := openWith(t, node, ledger.Options{})
+		wantWarnings(t, db.Warnings(), "asynchronous")
+		noError(t, primary.SetMode(ctx, pgtest.Synchronous))
+		warnings, err := db.ReplicationWarnings(ctx)
+		noError(t, err)
+		wantWarnings(t, warnings)
+		for _, weak := range []string{"local", "remote_write"} {
+			wantWarnings(t, openWith(t, node+" synchronous_commit="+weak, ledger.Options{}).Warnings(), weak)
+		}
+	})
+
+	t.Run("Open rejects a standby", func(t *testing.T) {
+		// With several hosts a promotion may follow, so a node waits.
+		for dsn, waits := range map[string]bool{
+			pgtest.DSN("postgres", standby.Addr()):                 false,
+			pgtest.DSN("postgres", standby.Addr(), standby.Addr()): true,
+		} {
+			_, err := ledger.Open(ctx, dsn, ledger.Options{AllowNoFsync: true})
+			if err == nil || !strings.Contains(err.Error(), "is a standby") || errors.Is(err, ledger.ErrUnavailable) != waits {
+				t.Errorf("%s: %v", dsn, err)
+			}
+		}
+	})
+
+	t.Run("a resent batch leaves no waiting backend", func(t *testing.T) {
+		noError(t, primary.SetMode(ctx, pgtest.Synchronous))
+		b := newBench(t, dsn)
+		noError(t, standby.StopReplication(ctx))
+		_, h := b.hold(seatID(0))
+		batch, stalled, done := b.batch(h), b.lane, make(chan error)
+		go func() {
+			_, err := stalled.Flush(batch)
+			done <- err
+		}()
+		noError(t, primary.Await(ctx, "SELECT count(*) = 1 FROM pg_stat_activity WHERE wait_event = 'SyncRep'"))
+		noError(t, stalled.Close())
+		if err := <-done; !errors.Is(err, ledger.ErrUnknown) {
+			t.Fatalf("the stalled flush returned %v", err)
+		}
+		b.openLane()
+		defer time.AfterFunc(30*time.Second, func() { b.lane.Close() }).Stop()
+		if _, err := b.lane.Flush(batch); !errors.Is(err, ledger.ErrUnknown) || !strings.Contains(err.Error(), "55P03") {
+			t.Fatalf("the resent flush returned %v, want a lock timeout", err)
+		}
+		noError(t, standby.Follow(ctx, primary))
+		if results, err := b.lane.Flush(batch); err != nil || !results[0].Resent {
+			t.Fatalf("after the standby's return: %+v, %v", results, err)
+		}
+	})
 }

@@ -1,17 +1,13 @@
 package ledger_test
 
 import (
-	"context"
 	"errors"
 	"net"
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"ticketrush/ledger"
-	"ticketrush/ledger/reconcile"
-	"ticketrush/stockd/stock"
 	"ticketrush/test/freeport"
 )
 
@@ -73,45 +69,6 @@ func TestOpenWarns(t *testing.T) {
 	defer db.Close()
 	if w := db.Warnings(); len(w) != 1 || !strings.Contains(w[0], "synchronous_commit") {
 		t.Errorf("warnings are %q", w)
-	}
-}
-
-// While the server is down, every call returns ErrUnavailable and none hangs.
-func TestUnavailable(t *testing.T) {
-	t.Parallel()
-	server, dsn := startDurableServer(t)
-	b := newBench(t, dsn)
-	if err := server.Kill(); err != nil {
-		t.Fatal(err)
-	}
-	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
-	defer cancel()
-	if _, err := b.db.Events(ctx); !errors.Is(err, ledger.ErrUnavailable) {
-		t.Errorf("events: %v", err)
-	}
-	if _, err := b.db.Claim(ctx, b.session, "n1", []stock.PartitionID{1}); !errors.Is(err, ledger.ErrUnavailable) {
-		t.Errorf("claim: %v", err)
-	}
-	if _, err := b.db.SessionRenew(ctx, b.session, time.Minute); !errors.Is(err, ledger.ErrUnavailable) {
-		t.Errorf("renew: %v", err)
-	}
-	if _, err := b.db.CatalogVersion(ctx); !errors.Is(err, ledger.ErrUnavailable) {
-		t.Errorf("a query of one row: %v", err)
-	}
-	if err := b.db.CatalogBump(ctx); !errors.Is(err, ledger.ErrUnavailable) {
-		t.Errorf("a statement without rows: %v", err)
-	}
-	if _, err := b.db.OpenLane(ctx); !errors.Is(err, ledger.ErrUnavailable) {
-		t.Errorf("open a lane: %v", err)
-	}
-	if _, err := reconcile.Run(ctx, b.db, reconcile.Options{}); !errors.Is(err, ledger.ErrUnavailable) {
-		t.Errorf("reconcile: %v", err)
-	}
-	if err := server.Resume(t.Context()); err != nil {
-		t.Fatal(err)
-	}
-	if _, err := b.db.Events(ctx); err != nil {
-		t.Errorf("after the return: %v", err)
 	}
 }
 

@@ -1,7 +1,6 @@
 package ledger_test
 
 import (
-	"context"
 	"errors"
 	"testing"
 	"time"
@@ -171,43 +170,4 @@ func TestRoomReplyLost(t *testing.T) {
 		t.Errorf("%d tids in the lobby, want 2", n)
 	}
 	b.wantBatches(0, 2)
-}
-
-// The server is killed during appends, several times. Every acknowledged batch is stored once, and the room resumes
-// with the batch whose outcome was unknown.
-func TestServerKilledInTheMiddleOfRoomAppends(t *testing.T) {
-	t.Parallel()
-	server, dsn := startDurableServer(t)
-	b := newRoomBench(t, dsn)
-	resent := 0
-	for range 4 {
-		killed := make(chan error, 1)
-		var batch *ledger.RoomBatch
-		var unknown error
-		for i := 0; unknown == nil; i++ {
-			if i == 15 {
-				go func() { killed <- server.Kill() }()
-			}
-			batch = b.next()
-			if unknown = b.lane.Append(b.owner, batch); unknown == nil {
-				b.seq++
-			}
-		}
-		if !errors.Is(unknown, ledger.ErrUnknown) {
-			t.Fatal(unknown)
-		}
-		if err := errors.Join(<-killed, server.Resume(context.WithoutCancel(t.Context()))); err != nil {
-			t.Fatal(err)
-		}
-		if b.queryInt(`SELECT count(*) FROM ledger.room_batches`) > int(b.seq) {
-			resent++
-		}
-		b.openRoomLane()
-		if err := b.lane.Append(b.owner, batch); err != nil {
-			t.Fatalf("after %v the batch is sent again and gives %v", unknown, err)
-		}
-		b.seq++
-		b.wantBatches(0, b.seq)
-	}
-	t.Logf("%d batches; %d of 4 unknown ones were written", b.seq, resent)
 }

@@ -6,8 +6,6 @@ import (
 	"errors"
 	"testing"
 	"time"
-
-	"ticketrush/internal/pgtest"
 )
 
 // writes are the ways to commit a row. Each prepares what it can and returns the call that commits.
@@ -31,62 +29,6 @@ var writes = map[string]func(ctx context.Context, t *testing.T, pool *sql.DB) fu
 		must(t, err)
 		return tx.Commit
 	},
-}
-
-func TestStalledCommitStaysInvisible(t *testing.T) {
-	t.Parallel()
-	server, dsn := primary(t)
-	must(t, server.SetMode(t.Context(), pgtest.Synchronous))
-	g, observer := NewGroup(), plain(t, dsn)
-	cancellable, cancel := context.WithCancel(t.Context())
-	defer cancel()
-	expired, cancelled := make(chan error), make(chan error)
-	for _, write := range writes {
-		first, second := open(t, g, dsn, Options{}), open(t, g, dsn, Options{})
-		must(t, errors.Join(first.Ping(), second.Ping()))
-		withDeadline := write(within(t, 2*time.Second), t, first)
-		go func() { expired <- withDeadline() }()
-		withCancel := write(cancellable, t, second)
-		go func() { cancelled <- withCancel() }()
-	}
-	awaitBackends(t, observer, 2*len(writes), "wait_event = 'SyncRep'")
-	cancel()
-	for range writes {
-		wantErrors(t, <-cancelled, ErrUnavailable, context.Canceled)
-		wantErrors(t, <-expired, ErrUnavailable, context.DeadlineExceeded)
-	}
-
-	// The server aborts an abandoned read. By then it has had the time to notice the writers' closed sockets too.
-	reader := open(t, g, dsn, Options{})
-	go reader.Exec("SELECT pg_sleep(3600)")
-	awaitBackends(t, observer, 1, "wait_event = 'PgSleep'")
-	must(t, reader.Close())
-	awaitBackends(t, observer, 0, "wait_event = 'PgSleep'")
-
-	if n := number(t, observer, "SELECT count(*) FROM t"); n != 0 {
-		t.Errorf("%d unreplicated rows are visible", n)
-	}
-	wantEpoch(t, g, 1)
-}
-
-func TestProbeLeavesOneWaitingBackend(t *testing.T) {
-	t.Parallel()
-	server, dsn := primary(t)
-	must(t, server.SetMode(t.Context(), pgtest.Synchronous))
-	g, observer := NewGroup(), plain(t, dsn)
-	probe := open(t, g, dsn, Options{Probe: true})
-	must(t, probe.Ping())
-	for range 3 {
-		_, err := probe.ExecContext(within(t, time.Second), "INSERT INTO t VALUES (1)")
-		wantErrors(t, err, ErrUnavailable, context.DeadlineExceeded)
-		awaitBackends(t, observer, 1, "wait_event = 'SyncRep'")
-	}
-	wantEpoch(t, g, 2)
-	must(t, server.SetMode(t.Context(), pgtest.Asynchronous))
-	exec(t, probe, "INSERT INTO t VALUES (1)")
-	if n := number(t, observer, "SELECT count(*) FROM t"); n != 2 {
-		t.Errorf("%d writes were sent, want the stalled one and the last one", n)
-	}
 }
 
 func TestWriteIsNotRepeated(t *testing.T) {

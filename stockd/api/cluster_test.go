@@ -27,7 +27,7 @@ import (
 	"ticketrush/test/freeport"
 )
 
-// cluster is a real deployment without stubs: stockd processes, their own Postgres, and an API key.
+// cluster is a real deployment without stubs: stockd processes, their own ledger, and an API key.
 type cluster struct {
 	t      testing.TB
 	dsn    string
@@ -61,7 +61,7 @@ func (b *lockedBuffer) String() string {
 func newCluster(t testing.TB, nodes int, environ ...string) *cluster {
 	t.Helper()
 	ctx := context.Background()
-	c := &cluster{t: t, dsn: ledgertest.StartServer(t).DSN("postgres")}
+	c := &cluster{t: t, dsn: ledgertest.Durable(t).DSN}
 	db, err := ledger.Open(ctx, c.dsn, ledger.Options{})
 	if err != nil {
 		t.Fatal(err)
@@ -152,7 +152,7 @@ func (c *cluster) start(program string, environ ...string) *run {
 	r := &run{cmd: cmd}
 	r.stop = sync.OnceValue(func() error {
 		_ = cmd.Process.Signal(syscall.SIGTERM)
-		late := time.AfterFunc(20*time.Second, func() { _ = cmd.Process.Kill() })
+		late := time.AfterFunc(testkit.Timeout, func() { _ = cmd.Process.Kill() })
 		defer late.Stop()
 		return cmd.Wait()
 	})
@@ -164,10 +164,10 @@ func (c *cluster) start(program string, environ ...string) *run {
 	return r
 }
 
-// until polls ok, and fails the test if it is not true within a minute.
+// until polls ok, and fails the test if it does not become true.
 func (c *cluster) until(what string, ok func() bool) {
 	c.t.Helper()
-	testkit.Poller{Timeout: time.Minute, Interval: 50 * time.Millisecond, Details: c.output.String}.Until(c.t, what, ok)
+	testkit.Poller{Interval: 50 * time.Millisecond, Details: c.output.String}.Until(c.t, what, ok)
 }
 
 // do sends a request to a node. Like a real client, it retries after 503 and key-in-flight with the same key.

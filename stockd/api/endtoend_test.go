@@ -8,9 +8,10 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"time"
 
 	"github.com/google/uuid"
+
+	"ticketrush/internal/testkit"
 )
 
 const e2ePrices = `{"category":"A","type":"adult","face":8500,"fee":350},{"category":"A","type":"child",` +
@@ -143,7 +144,7 @@ func rejections(t *testing.T, c *cluster) {
 // followStream reads each node's availability stream while a seat is held through the other node.
 func followStream(t *testing.T, c *cluster) {
 	for i := range c.nodes {
-		ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
+		ctx, cancel := context.WithTimeout(t.Context(), testkit.Timeout)
 		defer cancel()
 		r, err := http.NewRequestWithContext(ctx, "GET", c.nodes[i].String()+"/v1/events/night/availability/stream", nil)
 		if err != nil {
@@ -177,7 +178,7 @@ func followStream(t *testing.T, c *cluster) {
 
 func pause(t *testing.T, c *cluster, ev result) {
 	ops, path := bearerKey(opsKey), "/v1/events/"+ev.string("id")
-	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
+	ctx, cancel := context.WithTimeout(t.Context(), testkit.Timeout)
 	defer cancel()
 	r, err := http.NewRequestWithContext(ctx, "GET", c.nodes[1].String()+"/v1/events/night/availability/stream", nil)
 	if err != nil {

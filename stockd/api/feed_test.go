@@ -3,14 +3,11 @@ package api
 import (
 	"encoding/json"
 	"fmt"
-	"io"
 	"net/http"
-	"net/http/httptest"
 	"os"
 	"os/exec"
 	"slices"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
@@ -219,80 +216,4 @@ func (c *cluster) ledgerCommand(t *testing.T, succeeds bool, args ...string) str
 		t.Fatalf("stockd %v: %v: %s", args, err, out)
 	}
 	return string(out)
-}
-
-func TestWebhookSurvivesKilledNode(t *testing.T) {
-	t.Parallel()
-	var mu sync.Mutex
-	received, stalled := map[string]int{}, make(chan struct{})
-	up := false
-	stall := sync.OnceFunc(func() { close(stalled) })
-	receiver := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		body, _ := io.ReadAll(r.Body)
-		mu.Lock()
-		accept := up
-		if accept {
-			received[string(body)]++
-		}
-		mu.Unlock()
-		if !accept {
-			stall()
-			<-r.Context().Done()
-			w.WriteHeader(http.StatusGatewayTimeout)
-		}
-	}))
-	t.Cleanup(receiver.Close)
-	cluster := newOwnShopCluster(t, 2, "STOCKD_SESSION_TTL=3s")
-	c := newOwnShopTest(t, cluster, "hooks")
-	c.do(0, "GET", "/v1/feed", "", c.shop).want(t, 409, "feed-disabled")
-	// Only the second node sends at first, so it has the lease when it is killed.
-	settings := []string{"STOCKD_WEBHOOKS=shop=" + receiver.URL, "STOCKD_WEBHOOK_SECRETS=shop=" + feed.NewSecret()}
-	restart := func(node int) {
-		c.restart(node, settings...)
-		c.until("the node is ready", func() bool { return c.raw(node, "/readyz") == http.StatusOK })
-	}
-	restart(1)
-	const sales = 5
-	for i := range sales {
-		c.await(c.record(c.hold(`{"area":"floor"}`, ""), fmt.Sprint(i), isPaid).want(t, 201, ""), "issued")
-	}
-	<-stalled
-	c.runs[1].killed.Store(true)
-	if err := c.runs[1].cmd.Process.Kill(); err != nil {
-		t.Fatal(err)
-	}
-	c.checks = c.checks[:1]
-	mu.Lock()
-	up = true
-	mu.Unlock()
-	restart(0)
-	entries := c.wantFeed("order.issued", slices.Repeat([]string{"order.issued"}, sales)...)
-	await := func(times int, entries []feed.Entry) {
-		c.until("the receiver has the entries", func() bool {
-			mu.Lock()
-			defer mu.Unlock()
-			return !slices.ContainsFunc(entries, func(e feed.Entry) bool {
-				text, _ := json.Marshal(e)
-				return received[string(text)] < times
-			})
-		})
-	}
-	await(1, c.readFeed("", c.shop))
-	c.ledgerCommand(t, true, "feed", "replay", "shop", "--after", entries[0].Cursor)
-	await(2, entries[1:])
-	c.ledgerCommand(t, true, "feed", "replay", "shop", "--since", "2020-01-01T00:00:00Z")
-	await(2, entries)
-	c.until("nothing is pending", func() bool {
-		status := strings.Fields(c.ledgerCommand(t, true, "feed", "status"))
-		return strings.Contains(strings.Join(status, " "), "shop 0 0 0 0s")
-	})
-	c.do(0, "GET", "/metrics", "").shows(t, `stockd_feed_webhook_requests_total{result="delivered",webhook="shop"}`)
-	for _, args := range [][]string{{"replay", "shop"}, {"replay", "shop", "--after", "7"}, {"disable"},
-		{"replay", "other", "--after", entries[0].Cursor}, {"forget", "other"}} {
-		t.Log(c.ledgerCommand(t, false, append([]string{"feed"}, args...)...))
-	}
-	c.ledgerCommand(t, true, "feed", "forget", "shop")
-	if out := c.ledgerCommand(t, true, "feed", "status", "--json"); strings.Contains(out, "shop") {
-		t.Errorf("the status has a forgotten webhook: %s", out)
-	}
 }

@@ -218,6 +218,7 @@ func (w *world) upload(kind string, file []byte) string {
 // TestUploadsUnderMemoryCap writes the files, and runs itself in a child process that reads them under RLIMIT_DATA.
 func TestUploadsUnderMemoryCap(t *testing.T) {
 	testkit.SkipIfShort(t, "is slow")
+	t.Parallel()
 	const variable, done = "UPLOADS_DIRECTORY", "all uploads were read"
 	if directory := os.Getenv(variable); directory != "" {
 		if err := syscall.Setrlimit(syscall.RLIMIT_DATA, &syscall.Rlimit{Cur: memoryCap, Max: memoryCap}); err != nil {
@@ -248,7 +249,7 @@ func TestUploadsUnderMemoryCap(t *testing.T) {
 		}
 	}
 	child := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^"+t.Name()+"$")
-	child.Env = append(os.Environ(), variable+"="+directory, "GOMAXPROCS=2") // each thread's stack counts
+	child.Env = append(os.Environ(), variable+"="+directory, "GOGC=100", "GOMAXPROCS=2") // each stack counts
 	out, err := child.CombinedOutput()
 	if err != nil || !bytes.Contains(out, []byte(done)) {
 		t.Fatalf("%v\n%.6000s", err, out)

@@ -11,6 +11,7 @@ import (
 
 // TestAPIKeys creates, lists and revokes API keys.
 func TestAPIKeys(t *testing.T) {
+	t.Parallel()
 	useEmptyLedger(t)
 	expectOutput(t, failure.Done, []string{"apikey", "create", "--person", "a tester", "--role", "box_office,gate",
 		"--scope", "gate,sell",

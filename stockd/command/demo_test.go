@@ -43,12 +43,12 @@ func runDemo(ctx context.Context, t *testing.T) (ready chan demo.Ready, ended ch
 	out := &readyWriter{line: make(chan demo.Ready, 1)}
 	errs, ended = new(bytes.Buffer), make(chan int, 1)
 	args := []string{"demo", "--no-edge", "--nodes", "2", "--set", `external_providers=["one", "two"]`}
-	go func() { ended <- run(ctx, args, console{out: out, err: errs}) }()
+	go func() { ended <- runInTest(ctx, t, args, console{out: out, err: errs}) }()
 	return out.line, ended, errs
 }
 
 func TestConcurrentDemosCleanUp(t *testing.T) {
-	_ = t.TempDir()                       // create the test's directory now, outside the one checked below
+	t.Parallel()
 	short, err := os.MkdirTemp("", "two") // Unix socket paths are limited to 107 bytes
 	if err != nil {
 		t.Fatal(err)
@@ -57,7 +57,7 @@ func TestConcurrentDemosCleanUp(t *testing.T) {
 	if err := os.Chmod(short, 0o711); err != nil {
 		t.Fatal(err)
 	}
-	t.Setenv("TMPDIR", short)
+	setenv(t, "TMPDIR", short)
 	ctx, stop := context.WithCancel(t.Context())
 	defer stop()
 	one, oneEnded, oneErrs := runDemo(ctx, t)
@@ -97,7 +97,7 @@ func TestConcurrentDemosCleanUp(t *testing.T) {
 	if code != 0 || !strings.Contains(out, "\noversold 0\nlost 0\n") {
 		t.Errorf("rush: %d:\n%s%s", code, out, errs)
 	}
-	t.Setenv("STOCKD_POSTGRES", r.Postgres)
+	setenv(t, "STOCKD_POSTGRES", r.Postgres)
 	if code, out, errs := stockd(t, "reconcile", "--event", r.Event); code != 0 ||
 		!strings.Contains(out, "everything adds up") {
 		t.Errorf("reconcile: %d:\n%s%s", code, out, errs)
@@ -126,6 +126,7 @@ func TestConcurrentDemosCleanUp(t *testing.T) {
 }
 
 func TestDemoInterruptedDuringStartupCleansUp(t *testing.T) {
+	t.Parallel()
 	testkit.NeedPostgres(t)
 	short, err := os.MkdirTemp("", "early")
 	if err != nil {
@@ -135,11 +136,12 @@ func TestDemoInterruptedDuringStartupCleansUp(t *testing.T) {
 	if err := os.Chmod(short, 0o711); err != nil {
 		t.Fatal(err)
 	}
-	t.Setenv("TMPDIR", short)
+	setenv(t, "TMPDIR", short)
 	ctx, stop := context.WithCancel(t.Context())
 	seen := &triggerWriter{text: "nodes", then: stop}
 	var out bytes.Buffer
-	if code := run(ctx, []string{"demo", "--no-edge", "--nodes", "1"}, console{out: &out, err: seen}); code == 0 {
+	args := []string{"demo", "--no-edge", "--nodes", "1"}
+	if code := runInTest(ctx, t, args, console{out: &out, err: seen}); code == 0 {
 		t.Error("exit code 0, want a failure")
 	}
 	if left, err := os.ReadDir(short); err != nil || len(left) > 0 {

@@ -18,10 +18,11 @@ import (
 
 // TestEraseCommand checks that erase reports each target separately: erased, unknown, still in use or already erased.
 func TestEraseCommand(t *testing.T) {
-	useEmptyLedger(t)
+	t.Parallel()
+	dsn := useEmptyLedger(t)
 	keys := filepath.Join(t.TempDir(), "secrets.keys")
 	expectOutput(t, failure.Done, []string{"keys", "new", "--out", keys})
-	t.Setenv("STOCKD_SECRETS_FILE", keys)
+	setenv(t, "STOCKD_SECRETS_FILE", keys)
 	text, err := os.ReadFile(keys)
 	if err != nil {
 		t.Fatal(err)
@@ -34,7 +35,7 @@ func TestEraseCommand(t *testing.T) {
 		"tkt_01890a5d-ac96-7774-bcce-b302099a8003"
 	// The account's ID starts with the same prefix as a pseudonym.
 	const composed, decomposed = "Jos\u00e9", "Jose\u0301"
-	insertTickets(t, os.Getenv("STOCKD_POSTGRES"), serve.BuyersKeys(ring)[0].Owner("a_812"),
+	insertTickets(t, dsn, serve.BuyersKeys(ring)[0].Owner("a_812"),
 		serve.BuyersKeys(ring)[0].Buyer("", composed), past, future)
 	// Buyers and accounts must still be found after a key rotation.
 	fresh, err := pass.NewKeysFile()

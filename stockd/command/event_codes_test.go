@@ -41,6 +41,7 @@ func startGala(t testing.TB) (url string, event func(exit int, args ...string) (
 }
 
 func TestChangesAndCodesByCommand(t *testing.T) {
+	t.Parallel()
 	url, event := startGala(t)
 	list := write(t, "members.csv", "\ufeffMembers\r\n\r\nName;Code\r\nAda; k7qx–93mz–aa \r\nBen;P4TT8WWE21\r\n")
 	for _, step := range []struct {
@@ -76,6 +77,7 @@ func TestChangesAndCodesByCommand(t *testing.T) {
 }
 
 func TestCodeListReportsSkippedLines(t *testing.T) {
+	t.Parallel()
 	var warnings strings.Builder
 	file := write(t, "codes.csv", "Club codes\nOwner,Code\nSuma,K7QX93MZAA\nAnn,P4TT8WWE21\nTotal,2\n")
 	codes, err := readCodes(file, console{err: &warnings})

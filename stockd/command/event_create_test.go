@@ -15,7 +15,7 @@ import (
 // server and a pointer to the last request body.
 func stubAPI(t *testing.T, status int, doc string) (flags []string, sent *string) {
 	t.Helper()
-	t.Setenv("STOCKD_API_KEY", "trk_x")
+	setenv(t, "STOCKD_API_KEY", "trk_x")
 	sent = new(string)
 	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		body, err := io.ReadAll(r.Body)
@@ -40,6 +40,7 @@ const createdEvent = `{"id":"evt_1","slug":"fest","name":"Fest","state":"on_sale
 // TestEventCreatePreservesJSONValues checks that numbers are sent verbatim and that prices are printed with fee and
 // tax.
 func TestEventCreatePreservesJSONValues(t *testing.T) {
+	t.Parallel()
 	flags, sent := stubAPI(t, http.StatusCreated, createdEvent)
 	for _, file := range []string{
 		`{"slug":"fest","chart":"cht_old","prices":[{"face":50.00,"fee":1e2,"tax":12345678901234567890}]}`,
@@ -75,6 +76,7 @@ func TestEventCreatePreservesJSONValues(t *testing.T) {
 }
 
 func TestEventCreateReportsLineNumbers(t *testing.T) {
+	t.Parallel()
 	flags, _ := stubAPI(t, http.StatusUnprocessableEntity,
 		`{"type":"/problems/invalid","title":"The request is not valid","status":422,"errors":[
 		{"pointer":"/prices/1/face","detail":"Write 5000."},{"pointer":"/a~1b","detail":"There is no such member."},
@@ -92,7 +94,8 @@ func TestEventCreateReportsLineNumbers(t *testing.T) {
 }
 
 func TestEventCreateRejectsMalformedJSON(t *testing.T) {
-	t.Setenv("STOCKD_API_KEY", "trk_x")
+	t.Parallel()
+	setenv(t, "STOCKD_API_KEY", "trk_x")
 	for name, c := range map[string]struct{ file, want string }{
 		"truncated":      {"{\"slug\": \"fest\",\n\"name\":", "line 2"},
 		"array":          {`[{"slug": "fest"}]`, "does not begin with {"},
@@ -110,6 +113,7 @@ func TestEventCreateRejectsMalformedJSON(t *testing.T) {
 
 // TestArgumentsAreUTF8 checks that an argument in another encoding is rejected before any request is sent.
 func TestArgumentsAreUTF8(t *testing.T) {
+	t.Parallel()
 	flags, sent := stubAPI(t, http.StatusOK, createdEvent)
 	code, _, errs := stockd(t, append([]string{"event", "cancel", "fest", "--no-wait", "--reason", "f\xfcr"}, flags...)...)
 	if code != failure.Misused || !strings.Contains(errs, `argument 6, "f\xfcr", is not UTF-8`) || *sent != "" {
@@ -118,6 +122,7 @@ func TestArgumentsAreUTF8(t *testing.T) {
 }
 
 func TestEventChange(t *testing.T) {
+	t.Parallel()
 	flags, sent := stubAPI(t, http.StatusOK, createdEvent)
 	code, out, errs := stockd(t, append([]string{"event", "change", "fest", "--time-zone", "Europe/Berlin",
 		"--ends-at", "2030-12-24T23:00:00+01:00"}, flags...)...)

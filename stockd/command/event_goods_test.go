@@ -11,6 +11,7 @@ import (
 )
 
 func TestEventCommandsSellGoods(t *testing.T) {
+	t.Parallel()
 	n := newTestNode(t)
 	n.start()
 	defer n.shutdown()

@@ -70,6 +70,7 @@ func TestEventDetailsReportUnpricedSeats(t *testing.T) {
 }
 
 func TestEventImportReportsFileErrorOnce(t *testing.T) {
+	t.Parallel()
 	flags, _ := stubAPI(t, http.StatusUnprocessableEntity, `{"type":"/problems/invalid","title":"Not valid","status":422,
 		"detail":"the table is empty","errors":[{"pointer":"","detail":"the table is empty"}]}`)
 	code, _, errs := stockd(t, append([]string{"event", "import", write(t, "hall.csv", "")}, flags...)...)

@@ -8,6 +8,7 @@ import (
 
 // TestBoxOfficeCommands follows docs/storefront/box-office.md.
 func TestBoxOfficeCommands(t *testing.T) {
+	t.Parallel()
 	n := newTestNode(t)
 	n.start()
 	defer n.shutdown()

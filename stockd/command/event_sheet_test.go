@@ -16,6 +16,7 @@ const sheetOfSeats = "Block;Reihe;Platz;Kategorie;Pl\xe4tze\r\nParkett;1;1;Gold;
 
 // TestEventFromASheetWithDryRuns runs each event command against a node, first with --dry-run and then without.
 func TestEventFromASheetWithDryRuns(t *testing.T) {
+	t.Parallel()
 	n := newTestNode(t)
 	n.start()
 	defer n.shutdown()
@@ -90,7 +91,8 @@ func TestEventFromASheetWithDryRuns(t *testing.T) {
 
 // Older nodes ignore dry_run, but reject a write that has no idempotency key.
 func TestDryRunCancelsNothingOnOlderNode(t *testing.T) {
-	t.Setenv("STOCKD_API_KEY", "trk_x")
+	t.Parallel()
+	setenv(t, "STOCKD_API_KEY", "trk_x")
 	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.Header.Get("Idempotency-Key") != "" {
 			t.Error("the dry run has an idempotency key, so an older node would cancel the event")

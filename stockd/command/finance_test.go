@@ -11,11 +11,12 @@ import (
 	"ticketrush/stockd/command/failure"
 )
 
-// useEmptyLedger creates an empty ledger and points the commands at it.
-func useEmptyLedger(t *testing.T) {
+// useEmptyLedger creates an empty ledger, points the commands at it, and returns its connection string.
+func useEmptyLedger(t *testing.T) string {
 	t.Helper()
-	server := ledgertest.StartServer(t)
-	t.Setenv("STOCKD_POSTGRES", server.DSN("postgres"))
+	dsn := ledgertest.Durable(t).DSN
+	setenv(t, "STOCKD_POSTGRES", dsn)
+	return dsn
 }
 
 // expectOutput runs a command and checks its exit code and that its output contains each of want.
@@ -31,6 +32,7 @@ func expectOutput(t *testing.T, code int, args []string, want ...string) string 
 }
 
 func TestSettlementImport(t *testing.T) {
+	t.Parallel()
 	useEmptyLedger(t)
 	const header = "txn,category,ref,gross,fee,currency,at\n"
 	june := write(t, "june.csv", header+"t1,charge,pi_1,12.00,0.30,EUR,2026-06-01\nt2,fee,,-1.50,0,EUR,2026-06-02\n")
@@ -64,6 +66,7 @@ func TestSettlementImport(t *testing.T) {
 }
 
 func TestSettlementWithdraw(t *testing.T) {
+	t.Parallel()
 	useEmptyLedger(t)
 	expectOutput(t, failure.Done, []string{"settlement", "list"}, "nothing was imported yet")
 	expectOutput(t, failure.Failed, []string{"settlement", "sample"}, "the sandbox bank has settled nothing")
@@ -84,6 +87,7 @@ func TestSettlementWithdraw(t *testing.T) {
 }
 
 func TestRefundCommand(t *testing.T) {
+	t.Parallel()
 	useEmptyLedger(t)
 	expectOutput(t, failure.Done, []string{"refund", "list"}, "none")
 	expectOutput(t, failure.Done, []string{"refund", "list", "--json"}, "[]")
@@ -92,6 +96,7 @@ func TestRefundCommand(t *testing.T) {
 }
 
 func TestCloseDayAndProve(t *testing.T) {
+	t.Parallel()
 	useEmptyLedger(t)
 	dir := t.TempDir()
 	key, file, proof := filepath.Join(dir, "closer.key"), filepath.Join(dir, "checkpoints.jsonl"),
@@ -141,7 +146,7 @@ func TestCloseDayAndProve(t *testing.T) {
 	expectOutput(t, failure.Misused, []string{"export", "settlement", "--locale", "xx", "--force", "--out", books},
 		`no locale "xx"`)
 	checkBusinessDay(t)
-	t.Setenv("STOCKD_POSTGRES", "") // verifying a proof must not need a database
+	setenv(t, "STOCKD_POSTGRES", "") // verifying a proof must not need a database
 	expectOutput(t, failure.Done, []string{"prove", "--verify", proof, "--key", key + ".pub"},
 		"posting 1 (settlement:sandbox:t2, 1.50 EUR from 5100 to 1100:sandbox) is leaf 0 of the 1 that ticketrush-ledger "+
 			"signed with "+today)

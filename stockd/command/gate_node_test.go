@@ -32,6 +32,7 @@ func (n *testNode) freeTicket(t *testing.T, seat string) (code string) {
 // After a failover, buyers may hold codes that the ledger does not have: an earlier issue of the ledger's ticket, or a
 // ticket of a lost order.
 func TestCodesFromBeforeFailover(t *testing.T) {
+	t.Parallel()
 	n := newTestNode(t)
 	n.start()
 	defer n.shutdown()

@@ -11,6 +11,7 @@ import (
 )
 
 func TestStatusAndReconcileShowTheHalt(t *testing.T) {
+	t.Parallel()
 	n := newTestNode(t)
 	db, err := ledger.Open(t.Context(), n.dsn, ledger.Options{AllowNoFsync: true})
 	if err != nil {

@@ -68,6 +68,7 @@ func (n *testNode) changeSecrets(command ...string) {
 
 // TestKeyChange checks existing orders and tickets through a full key rotation and the withdrawal of a leaked key.
 func TestKeyChange(t *testing.T) {
+	t.Parallel()
 	n := newTestNode(t)
 	n.start()
 	n.putOnSale("0")

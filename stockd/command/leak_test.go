@@ -26,7 +26,7 @@ import (
 	"ticketrush/test/freeport"
 )
 
-// inProcessNode is a complete node that runs in the test process, with its own Postgres.
+// inProcessNode is a complete node that runs in the test process.
 type inProcessNode struct {
 	t    *testing.T
 	api  string
@@ -38,7 +38,7 @@ const leakKey = "leak-key"
 
 func startInProcess(t *testing.T) *inProcessNode {
 	t.Helper()
-	dsn := ledgertest.StartServer(t).DSN("postgres")
+	dsn := ledgertest.Durable(t).DSN
 	db, err := ledger.Open(t.Context(), dsn, ledger.Options{})
 	if err != nil {
 		t.Fatal(err)

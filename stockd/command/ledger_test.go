@@ -13,6 +13,7 @@ import (
 // TestMigrateCommand checks that --dry-run lists pending migrations without applying them and signals them in its exit
 // code, and that errors include a remedy.
 func TestMigrateCommand(t *testing.T) {
+	t.Parallel()
 	server := testkit.StartPostgres(t, pgdev.Options{Durable: true})
 	exec := func(statement string) {
 		t.Helper()
@@ -21,16 +22,16 @@ func TestMigrateCommand(t *testing.T) {
 		}
 	}
 	dsn := server.DSN("postgres")
-	t.Setenv("STOCKD_POSTGRES", dsn)
+	setenv(t, "STOCKD_POSTGRES", dsn)
 	for range 2 {
 		expectOutput(t, failure.Failed, []string{"migrate", "--dry-run"}, "would apply 00001_core.sql\n",
 			"would apply 00013_roles.sql\n", "nothing was touched")
 	}
 	exec("CREATE ROLE nobody_much LOGIN")
-	t.Setenv("STOCKD_POSTGRES", strings.Replace(dsn, "user=postgres", "user=nobody_much", 1))
+	setenv(t, "STOCKD_POSTGRES", strings.Replace(dsn, "user=postgres", "user=nobody_much", 1))
 	expectOutput(t, failure.Missing, []string{"migrate"}, "may not migrate the ledger",
 		"connect as the owner of the database")
-	t.Setenv("STOCKD_POSTGRES", dsn)
+	setenv(t, "STOCKD_POSTGRES", dsn)
 	expectOutput(t, failure.Missing, []string{"reconcile"}, "stockd migrate")
 	expectOutput(t, failure.Done, []string{"migrate"}, "applied 00001_core.sql\n", "applied 00013_roles.sql\n")
 	for _, args := range [][]string{{"migrate"}, {"migrate", "--dry-run"}} {

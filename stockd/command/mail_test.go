@@ -1,6 +1,7 @@
 package command
 
 import (
+	"database/sql"
 	"fmt"
 	"net"
 	"os"
@@ -8,8 +9,6 @@ import (
 	"strings"
 	"testing"
 
-	"ticketrush/internal/testkit"
-	"ticketrush/ledger/pgdev"
 	"ticketrush/stockd/demo/mailbox"
 )
 
@@ -22,6 +21,7 @@ func expectExit(t *testing.T, code int, words string, args ...string) {
 }
 
 func TestMailSettings(t *testing.T) {
+	t.Parallel()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -42,12 +42,12 @@ func TestMailSettings(t *testing.T) {
 		{"CA_FILE", write(t, "ca.crt", "no certificate"), "mail_ca_file"},
 	} {
 		t.Run(c[0], func(t *testing.T) {
-			t.Setenv("STOCKD_MAIL_"+c[0], c[1])
+			setenv(t, "STOCKD_MAIL_"+c[0], c[1])
 			expectExit(t, 2, c[2], send...)
 			expectExit(t, 2, c[2], "serve", "--check", "--config", nodeConfig(t, settings))
 		})
 	}
-	t.Setenv("STOCKD_MAIL_TLS", " None")
+	setenv(t, "STOCKD_MAIL_TLS", " None")
 	expectExit(t, 0, "has accepted", send...)
 	if m := box.Mails(""); len(m) != 1 || m[0].Header.Get("Reply-To") != "<help@example.org>" ||
 		!strings.Contains(m[0].Text, "https://shop.example/o/?lang=fr#") {
@@ -56,6 +56,7 @@ func TestMailSettings(t *testing.T) {
 }
 
 func TestMailTemplatesAndPreview(t *testing.T) {
+	t.Parallel()
 	dir, out := filepath.Join(t.TempDir(), "my mails"), t.TempDir()
 	expectExit(t, 3, "stockd mail templates", "mail", "preview", dir, "--out", out)
 	expectExit(t, 0, "mail_templates", "mail", "templates", dir)
@@ -70,10 +71,13 @@ func TestMailTemplatesAndPreview(t *testing.T) {
 }
 
 func TestMailStatusAndRetry(t *testing.T) {
-	server := testkit.StartPostgres(t, pgdev.Options{Durable: true})
-	t.Setenv("STOCKD_POSTGRES", server.DSN("postgres"))
-	expectExit(t, 0, "", "migrate")
-	if err := server.Exec(t.Context(), "postgres", `INSERT INTO ledger.mails(order_id, state, reason)
+	t.Parallel()
+	db, err := sql.Open("postgres", useEmptyLedger(t))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer db.Close()
+	if _, err := db.ExecContext(t.Context(), `INSERT INTO ledger.mails(order_id, state, reason)
 		VALUES (gen_random_uuid(), 'failed', '550 5.1.1'), (gen_random_uuid(), 'sent', '')`); err != nil {
 		t.Fatal(err)
 	}

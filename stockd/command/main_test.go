@@ -10,7 +10,6 @@ import (
 	"syscall"
 	"testing"
 
-	"ticketrush/internal/testkit"
 	"ticketrush/internal/testkit/ledgertest"
 	"ticketrush/pass"
 	"ticketrush/stockd/command/failure"
@@ -30,11 +29,11 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// stockd runs a command line in this process and returns its exit code, standard output and standard error.
+// stockd runs a command line and returns its exit code, standard output and standard error.
 func stockd(t testing.TB, args ...string) (code int, out, errs string) {
 	t.Helper()
 	var o, e bytes.Buffer
-	code = run(t.Context(), args, console{out: &o, err: &e})
+	code = runInTest(t.Context(), t, args, console{out: &o, err: &e})
 	return code, o.String(), e.String()
 }
 
@@ -64,6 +63,7 @@ secrets_file = "`+keys+`"
 }
 
 func TestErrorsNameCauseAndRemedy(t *testing.T) {
+	t.Parallel()
 	tests := map[string]struct {
 		args []string
 		code int
@@ -164,9 +164,6 @@ func TestErrorsNameCauseAndRemedy(t *testing.T) {
 	for name, c := range tests {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			if name == "rush nowhere" {
-				testkit.SkipIfShort(t, "retries for 20 seconds")
-			}
 			code, _, errs := stockd(t, c.args...)
 			if code != c.code {
 				t.Errorf("exit code %d, want %d", code, c.code)
@@ -184,8 +181,9 @@ func TestErrorsNameCauseAndRemedy(t *testing.T) {
 }
 
 func TestPortInUseErrorNamesSetting(t *testing.T) {
+	t.Parallel()
 	// A node opens its ports only after the ledger, so the test needs a real one.
-	dsn := ledgertest.StartServer(t).DSN("postgres")
+	dsn := ledgertest.Durable(t).DSN
 	for _, setting := range []string{"api_addr", "internal_addr", "gossip_addr"} {
 		path := nodeConfig(t, "")
 		text, err := os.ReadFile(path)
@@ -216,7 +214,8 @@ func TestPortInUseErrorNamesSetting(t *testing.T) {
 }
 
 func TestDemoReportsMissingPostgres(t *testing.T) {
-	t.Setenv("PGBIN", t.TempDir())
+	t.Parallel()
+	setenv(t, "PGBIN", t.TempDir())
 	code, _, errs := stockd(t, "demo", "--no-edge")
 	if code == failure.Done || !strings.Contains(errs, "PGBIN") {
 		t.Errorf("exit code %d:\n%s", code, errs)
@@ -280,5 +279,12 @@ func TestPlainCommands(t *testing.T) {
 	}
 	if _, out, _ := stockd(t, "openapi"); !strings.HasPrefix(out, "openapi: 3.1.0") {
 		t.Error("openapi did not print an OpenAPI 3.1.0 document")
+	}
+}
+
+func check(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
 	}
 }

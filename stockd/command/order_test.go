@@ -7,6 +7,7 @@ import (
 
 // TestSupportCommands follows docs/storefront/support.md, with an order whose key was withdrawn.
 func TestSupportCommands(t *testing.T) {
+	t.Parallel()
 	n := newTestNode(t)
 	n.start()
 	n.putOnSale("0")
@@ -14,7 +15,7 @@ func TestSupportCommands(t *testing.T) {
 	number := n.mustCall("POST", "/v1/holds/"+held["id"].(string)+"/order",
 		`{"reference":"WEB-1001","buyer":{"name":"Ada\u001b\nLovelace","email":"ada@example.org"}}`)["number"].(string)
 	n.changeSecrets("withdraw", "1")
-	t.Setenv("STOCKD_URL", "http://"+n.addr[0])
+	setenv(t, "STOCKD_URL", "http://"+n.addr[0])
 	key := " --api-key-file " + n.file("api")
 	for _, step := range []struct {
 		line, want string

@@ -1,7 +1,6 @@
 package command
 
 import (
-	"os"
 	"strings"
 	"testing"
 	"time"
@@ -14,7 +13,8 @@ import (
 
 // TestOrganiser checks the validation and output of revenue recognition and payouts.
 func TestOrganiser(t *testing.T) {
-	useEmptyLedger(t)
+	t.Parallel()
+	dsn := useEmptyLedger(t)
 	expectOutput(t, failure.Failed, []string{"organiser", "recognise", "gala"}, `event "gala"`, "not")
 	for args, want := range map[[3]string]string{
 		{"jazz-club", "1,234", "EUR"}: "thousands or with decimals: write thousands without a mark, 1234",
@@ -27,7 +27,7 @@ func TestOrganiser(t *testing.T) {
 	expectOutput(t, failure.Failed, []string{"organiser", "payout", "jazz-club", "1", "EUR", "--reference", "r"},
 		"more than is owed", "stockd organiser show")
 
-	db, err := ledger.Open(t.Context(), os.Getenv("STOCKD_POSTGRES"), ledger.Options{})
+	db, err := ledger.Open(t.Context(), dsn, ledger.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}

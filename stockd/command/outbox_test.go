@@ -14,7 +14,7 @@ import (
 // TestOutboxCommands lists and retries dead outbox jobs, and checks that usage errors include a remedy.
 func TestOutboxCommands(t *testing.T) {
 	t.Parallel()
-	dsn := ledgertest.StartServer(t).DSN("postgres")
+	dsn := ledgertest.Durable(t).DSN
 	config := write(t, "stockd.toml", "postgres = \""+dsn+"\"\n")
 	outbox := func(code int, args ...string) string {
 		t.Helper()

@@ -1,7 +1,6 @@
 package command
 
 import (
-	"os"
 	"testing"
 	"time"
 
@@ -10,8 +9,9 @@ import (
 )
 
 func TestUnpaidRefundIsListedAndRecordedAsPaid(t *testing.T) {
-	useEmptyLedger(t)
-	db, err := ledger.Open(t.Context(), os.Getenv("STOCKD_POSTGRES"), ledger.Options{})
+	t.Parallel()
+	dsn := useEmptyLedger(t)
+	db, err := ledger.Open(t.Context(), dsn, ledger.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}

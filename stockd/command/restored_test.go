@@ -10,7 +10,6 @@ import (
 
 	"github.com/google/uuid"
 
-	"ticketrush/internal/testkit/ledgertest"
 	"ticketrush/pass"
 	"ticketrush/stockd/command/failure"
 	"ticketrush/stockd/order"
@@ -20,7 +19,8 @@ import (
 // TestReconcileTicketsAndRestored checks that reconcile --tickets reports each unknown or invalid code by line, and
 // that the ledger reconciles after `stockd restored`.
 func TestReconcileTicketsAndRestored(t *testing.T) {
-	server := ledgertest.StartServer(t)
+	t.Parallel()
+	useEmptyLedger(t)
 	keys := filepath.Join(t.TempDir(), "secrets.keys")
 	if code, _, errs := stockd(t, "keys", "new", "--out", keys); code != 0 {
 		t.Fatal(errs)
@@ -43,12 +43,11 @@ func TestReconcileTicketsAndRestored(t *testing.T) {
 	}
 	good, _ := serve.TicketKeys(ring)
 	codes := write(t, "codes", "\xef\xbb\xbf"+code(good[0])+"\n\nrubbish\n"+code(another)+"\n")
-	t.Setenv("STOCKD_POSTGRES", server.DSN("postgres"))
 	if exit, _, errs := stockd(t, "reconcile", "--tickets", codes); exit != failure.Misused ||
 		!strings.Contains(errs, "secrets_file") {
 		t.Errorf("without the key: %d\n%s", exit, errs)
 	}
-	t.Setenv("STOCKD_SECRETS_FILE", keys)
+	setenv(t, "STOCKD_SECRETS_FILE", keys)
 	exit, out, errs := stockd(t, "reconcile", "--tickets", codes)
 	for _, want := range []string{"3 BROKEN", "line 1: ticket", "neither the ticket nor its event",
 		"line 3: not a valid ticket code", "line 4: not a valid ticket code", "of none of the keys"} {

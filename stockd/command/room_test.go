@@ -7,9 +7,10 @@ import (
 
 // TestRoomCommands follows docs/operate/access.md.
 func TestRoomCommands(t *testing.T) {
+	t.Parallel()
 	n := newTestNode(t)
 	n.start()
-	t.Setenv("STOCKD_URL", "http://"+n.addr[0])
+	setenv(t, "STOCKD_URL", "http://"+n.addr[0])
 	for _, step := range []struct {
 		line, want string
 		code       int

@@ -1,3 +1,5 @@
+//go:build fault
+
 package command
 
 import (
@@ -22,16 +24,6 @@ import (
 	"ticketrush/test/freeport"
 )
 
-const (
-	runbookEvent = "spring-tour"
-	runbookChart = `{"format": "ticketrush-chart/1", "name": "Hall", "width": 20, "height": 9, "focal": {"x": 0, "y": 0},
-		"categories": [{"name": "A", "color": "#112233"}],
-		"areas": [{"id": "F", "name": "Floor", "category": "A", "capacity": 3, "polygon": [[0,5],[1,5],[1,6]]}],
-		"sections": [{"id": "N", "name": "North", "category": "A", "rows": [{"name": "1", "seats": [
-		{"name": "1", "x": 1, "y": 1}, {"name": "2", "x": 2, "y": 1}, {"name": "3", "x": 3, "y": 1},
-		{"name": "4", "x": 4, "y": 1}, {"name": "5", "x": 5, "y": 1}, {"name": "6", "x": 6, "y": 1},
-		{"name": "7", "x": 7, "y": 1}]}]}]}`
-)
 
 // recoverySite is a ledger that can lose commits, with two nodes that sell through a fake Stripe.
 type recoverySite struct {
@@ -40,13 +32,6 @@ type recoverySite struct {
 	nodes    []*testNode
 	stripe   *fake.Stripe
 	api      *shop.Client
-}
-
-func check(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
 }
 
 func newRecoverySite(t *testing.T) *recoverySite {
@@ -207,9 +192,8 @@ func (s *recoverySite) checkIn(ticket shop.Ticket) string {
 	return response.Results[0].Result
 }
 
-func seat(n int) shop.HoldItem { return shop.HoldItem{Seat: fmt.Sprint("N-1-", n)} }
-
 func TestRecoveryRunbook(t *testing.T) {
+	t.Parallel()
 	ctx := t.Context()
 	s := newRecoverySite(t)
 	floor := shop.HoldItem{Area: "F", Quantity: 1}

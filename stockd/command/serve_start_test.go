@@ -8,8 +8,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
-	"time"
 
+	"ticketrush/internal/testkit"
 	"ticketrush/ledger"
 	"ticketrush/pass"
 	"ticketrush/stockd/command/failure"
@@ -33,14 +33,15 @@ func (n *testNode) startState() (state string) {
 
 // runBriefly runs a command that should fail, and stops it if it keeps running instead.
 func runBriefly(t *testing.T, args ...string) (code int, errs string) {
-	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
+	ctx, cancel := context.WithTimeout(t.Context(), testkit.Timeout)
 	defer cancel()
 	var out strings.Builder
-	code = run(ctx, args, console{out: io.Discard, err: &out})
+	code = runInTest(ctx, t, args, console{out: io.Discard, err: &out})
 	return code, out.String()
 }
 
 func TestServeRejectsForeignSecrets(t *testing.T) {
+	t.Parallel()
 	n := newTestNode(t)
 	serve := []string{"serve", "--config", n.config}
 	check := func(when string, flags ...string) {
@@ -94,6 +95,7 @@ func TestServeRejectsForeignSecrets(t *testing.T) {
 }
 
 func TestServeRejectsNameOfRunningNode(t *testing.T) {
+	t.Parallel()
 	n := newTestNode(t)
 	n.start()
 	defer n.shutdown()
@@ -102,7 +104,7 @@ func TestServeRejectsNameOfRunningNode(t *testing.T) {
 		t.Errorf("--check: exit code %d\n%s", code, errs)
 	}
 	for i, addr := range freeport.Addrs(3) {
-		t.Setenv([]string{"STOCKD_API_ADDR", "STOCKD_INTERNAL_ADDR", "STOCKD_GOSSIP_ADDR"}[i], addr)
+		setenv(t, []string{"STOCKD_API_ADDR", "STOCKD_INTERNAL_ADDR", "STOCKD_GOSSIP_ADDR"}[i], addr)
 	}
 	code, errs := runBriefly(t, "serve", "--config", n.config)
 	if code != failure.Misused || !strings.Contains(errs, n.addr[1]) || !strings.Contains(errs, "STOCKD_NODE") {

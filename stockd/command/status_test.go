@@ -16,6 +16,7 @@ import (
 // TestNodeServesAndReportsRooms checks that a room registered by an edge appears in the status and the metrics, and
 // that its state survives a restart.
 func TestNodeServesAndReportsRooms(t *testing.T) {
+	t.Parallel()
 	n := newTestNode(t)
 	addr, file := n.addr, n.file
 	internal, err := os.ReadFile(file("internal"))

@@ -2,6 +2,7 @@ package command
 
 import (
 	"context"
+	"fmt"
 	"io"
 	"net"
 	"path/filepath"
@@ -9,8 +10,22 @@ import (
 	"testing"
 	"time"
 
+	"ticketrush/client/shop"
+	"ticketrush/internal/testkit"
 	"ticketrush/internal/testkit/ledgertest"
 	"ticketrush/test/freeport"
+)
+
+// The event of the tests that recover from a loss.
+const (
+	runbookEvent = "spring-tour"
+	runbookChart = `{"format": "ticketrush-chart/1", "name": "Hall", "width": 20, "height": 9, "focal": {"x": 0, "y": 0},
+		"categories": [{"name": "A", "color": "#112233"}],
+		"areas": [{"id": "F", "name": "Floor", "category": "A", "capacity": 3, "polygon": [[0,5],[1,5],[1,6]]}],
+		"sections": [{"id": "N", "name": "North", "category": "A", "rows": [{"name": "1", "seats": [
+		{"name": "1", "x": 1, "y": 1}, {"name": "2", "x": 2, "y": 1}, {"name": "3", "x": 3, "y": 1},
+		{"name": "4", "x": 4, "y": 1}, {"name": "5", "x": 5, "y": 1}, {"name": "6", "x": 6, "y": 1},
+		{"name": "7", "x": 7, "y": 1}]}]}]}`
 )
 
 // testNode is a node that a test configures, starts and stops through the command line.
@@ -29,7 +44,7 @@ type testNode struct {
 // newTestNode prepares a ledger, key files and an API key. It does not start the node.
 func newTestNode(t testing.TB) *testNode {
 	t.Helper()
-	return newTestNodeOn(t, ledgertest.StartServer(t).DSN("postgres"))
+	return newTestNodeOn(t, ledgertest.Durable(t).DSN)
 }
 
 // newTestNodeOn is newTestNode with an existing ledger.
@@ -69,7 +84,7 @@ func (n *testNode) start(flags ...string) {
 		n.exited <- run(ctx, append([]string{"serve", "--config", n.config}, flags...),
 			console{out: io.Discard, err: &n.errs})
 	}()
-	for deadline := time.Now().Add(time.Minute); ; {
+	for deadline := time.Now().Add(testkit.Timeout); ; {
 		conn, err := net.Dial("tcp", n.addr[0])
 		if err == nil {
 			conn.Close()
@@ -94,3 +109,5 @@ func (n *testNode) shutdown() {
 		n.t.Errorf("the node exited with code %d\n%s", code, n.errs.String())
 	}
 }
+
+func seat(n int) shop.HoldItem { return shop.HoldItem{Seat: fmt.Sprint("N-1-", n)} }

@@ -6,13 +6,15 @@ import (
 	"strings"
 	"testing"
 
+	"ticketrush/internal/testkit/ledgertest"
 	"ticketrush/ledger"
 	"ticketrush/stockd/command/failure"
 )
 
 func TestTill(t *testing.T) {
-	useEmptyLedger(t)
-	db, err := ledger.Open(t.Context(), os.Getenv("STOCKD_POSTGRES"), ledger.Options{})
+	t.Parallel()
+	owner := ledgertest.StartServer(t).DSN("postgres") // a server of its own, because the test creates roles
+	db, err := ledger.Open(t.Context(), owner, ledger.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -36,8 +38,7 @@ func TestTill(t *testing.T) {
 		CREATE ROLE invoicer LOGIN IN ROLE ledger_checkout`); err != nil {
 		t.Fatal(err)
 	}
-	owner := os.Getenv("STOCKD_POSTGRES")
-	t.Setenv("STOCKD_POSTGRES", owner+" user=bookkeeper")
+	setenv(t, "STOCKD_POSTGRES", owner+" user=bookkeeper")
 	till := func(code int, args string, want ...string) {
 		t.Helper()
 		expectOutput(t, code, strings.Fields("till "+args), want...)
@@ -66,7 +67,7 @@ func TestTill(t *testing.T) {
 	till(failure.Done, "show --json", `"banked":0,"closing":5000`)
 	checkMappingMessages(t, owner)
 	checkInvoiceRole(t, owner)
-	t.Setenv("STOCKD_POSTGRES", owner)
+	setenv(t, "STOCKD_POSTGRES", owner)
 
 	if _, err := db.SQL().ExecContext(t.Context(), "UPDATE ledger.identity SET format_level = 1"); err != nil {
 		t.Fatal(err)
@@ -76,7 +77,7 @@ func TestTill(t *testing.T) {
 
 // checkMappingMessages needs a ledger with one event and with postings on 1100:desk.
 func checkMappingMessages(t *testing.T, dsn string) {
-	t.Setenv("STOCKD_POSTGRES", dsn+" user=auditor")
+	setenv(t, "STOCKD_POSTGRES", dsn+" user=auditor")
 	export := func(rows string) (int, string) {
 		file := filepath.Join(t.TempDir(), "accounts.csv")
 		if err := os.WriteFile(file, []byte("account,target\n"+rows), 0o600); err != nil {
@@ -102,9 +103,9 @@ func checkInvoiceRole(t *testing.T, dsn string) {
 		t.Fatal(err)
 	}
 	issuer := []string{"invoice", "issuer", "house", "--file", file}
-	t.Setenv("STOCKD_POSTGRES", dsn+" user=bookkeeper")
+	setenv(t, "STOCKD_POSTGRES", dsn+" user=bookkeeper")
 	expectOutput(t, failure.Failed, issuer, "role ledger_checkout")
-	t.Setenv("STOCKD_POSTGRES", dsn+" user=invoicer")
+	setenv(t, "STOCKD_POSTGRES", dsn+" user=invoicer")
 	expectOutput(t, failure.Done, issuer, "Jazz Club")
 	expectOutput(t, failure.Done, []string{"invoice", "make"}, "made ")
 }

@@ -10,6 +10,7 @@ import (
 )
 
 func TestTimeFlagsAcceptLocalTimes(t *testing.T) {
+	t.Parallel()
 	flags, sent := stubAPI(t, http.StatusOK, createdEvent)
 	for _, command := range []string{
 		"change fest --ends-at", "change fest --sales-until", "change fest --doors-at", "change fest --opens-at",

@@ -39,13 +39,14 @@ func (n *testNode) addSettings(lines string) {
 // TestNodeWithTLSRequired checks that commands and sandbox webhooks work over TLS, and that a running node reloads a
 // renewed certificate.
 func TestNodeWithTLSRequired(t *testing.T) {
+	t.Parallel()
 	n := newTestNode(t)
 	n.createCertificates()
 	n.addSettings("sandbox = true\ntls_required = true\n" +
 		"tls_cert_file = \"" + n.file("node.pem") + "\"\ntls_ca_file = \"" + n.file("ca.crt") + "\"\n")
 	n.start()
 	defer n.shutdown()
-	t.Setenv("STOCKD_TLS_CA_FILE", n.file("ca.crt"))
+	setenv(t, "STOCKD_TLS_CA_FILE", n.file("ca.crt"))
 	status := func(scheme string) (code int, out, errs string) {
 		return stockd(t, "status", "--url", scheme+"://"+n.addr[0], "--api-key-file", n.file("api"))
 	}

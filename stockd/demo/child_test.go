@@ -54,7 +54,7 @@ func testWorkDir(t *testing.T) workDir {
 // awaitExit waits until a process has exited.
 func awaitExit(t *testing.T, pid int) {
 	t.Helper()
-	testkit.Poller{Timeout: 20 * time.Second}.Until(t, "the exit of process "+strconv.Itoa(pid), func() bool {
+	testkit.Until(t, "the exit of process "+strconv.Itoa(pid), func() bool {
 		text, err := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/stat")
 		return err != nil || strings.Contains(string(text), ") Z ")
 	})

@@ -118,7 +118,7 @@ func (g *gang) config(id, gossip, internal string) Config {
 	cfg := Config{
 		NodeID: id, APIAddr: "127.0.0.1:9", InternalAddr: internal, GossipAddr: gossip, Join: g.seeds,
 		GossipKey:   bytes.Repeat([]byte{1}, 32),
-		InternalKey: "0123456789abcdef", Postgres: g.dsn, AllowNoFsync: true,
+		InternalKey: "0123456789abcdef", Postgres: g.dsn, AllowNoFsync: true, PostgresConnections: 4,
 		BalanceAfter: 500 * time.Millisecond, MoveCooldown: time.Second,
 		SessionTTL: sessionTTL, SuspectFor: g.suspectFor, Lanes: g.lanes,
 	}
@@ -277,5 +277,12 @@ func (g *gang) reconcile() {
 	}
 	if !report.OK {
 		g.t.Errorf("the ledger does not reconcile: %+v", report)
+	}
+}
+
+func noError(t *testing.T, errs ...error) {
+	t.Helper()
+	if err := errors.Join(errs...); err != nil {
+		t.Fatal(err)
 	}
 }

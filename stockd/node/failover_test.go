@@ -1,3 +1,5 @@
+//go:build fault
+
 package node
 
 import (
@@ -26,13 +28,6 @@ import (
 type replicaPair struct {
 	t                *testing.T
 	primary, standby *pgtest.Server
-}
-
-func noError(t *testing.T, errs ...error) {
-	t.Helper()
-	if err := errors.Join(errs...); err != nil {
-		t.Fatal(err)
-	}
 }
 
 func newPrimary(t *testing.T) *pgtest.Server {

@@ -1,3 +1,5 @@
+//go:build fault
+
 package node
 
 import (
@@ -11,30 +13,9 @@ import (
 	"github.com/google/uuid"
 
 	"ticketrush/internal/testkit"
-	"ticketrush/ledger"
-	"ticketrush/ledger/pgdev"
+	"ticketrush/internal/testkit/ledgertest"
 	"ticketrush/stockd/stock"
 )
-
-// ownServer starts a private Postgres that the test may stop or restart.
-func ownServer(t *testing.T) (*pgdev.Server, string) {
-	t.Helper()
-	testkit.NeedPostgres(t)
-	server, err := pgdev.Start(t.Context(), pgdev.Options{Durable: true})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		if err := server.Stop(); err != nil {
-			t.Error(err)
-		}
-	})
-	dsn := server.DSN("postgres")
-	if _, err := ledger.Migrate(t.Context(), dsn); err != nil {
-		t.Fatal(err)
-	}
-	return server, dsn
-}
 
 // loadGenerator sends holds and releases through all nodes, and records the acknowledged holds.
 type loadGenerator struct {
@@ -136,8 +117,8 @@ func (c *loadGenerator) waitForProgress(t *testing.T, what string) {
 
 func TestHoldsSurvivePostgresRestart(t *testing.T) {
 	t.Parallel()
-	server, dsn := ownServer(t)
-	g := newGang(t, dsn, 3)
+	server := ledgertest.StartServer(t)
+	g := newGang(t, server.DSN("postgres"), 3)
 	c := &loadGenerator{g: g, e: g.putOnSale("restart", 10, 10, 20)}
 	c.run(12)
 	c.waitForProgress(t, "progress before the first fault")

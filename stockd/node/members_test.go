@@ -3,6 +3,7 @@ package node
 import (
 	"context"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"ticketrush/client"
@@ -91,7 +92,7 @@ func TestNodeForwardsAfterHandOff(t *testing.T) {
 		}
 		doc <- leaving.routes.poll(ctx, version, 0)
 	}()
-	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
+	ctx, cancel := context.WithTimeout(t.Context(), waitTimeout)
 	defer cancel()
 	if err := leaving.HandOff(ctx); err != nil {
 		t.Fatal(err)
@@ -138,18 +139,21 @@ func TestLeavingNodeReceivesAnnouncements(t *testing.T) {
 // A waiting request is aborted when another node takes the partition, but not when the same node reclaims it.
 func TestWaitEndsWhenAnotherNodeOwns(t *testing.T) {
 	t.Parallel()
-	node := func(id string) client.Node { return client.Node{ID: id, API: id + ":1", Internal: id + ":2"} }
-	table := newRouteTable(node("a"))
-	overtaken := make(chan struct{})
-	go table.watch(t.Context(), 7, "a", func() { close(overtaken) })
-	for epoch, id := range map[int64]string{1: "a", 2: "a"} {
-		table.setOwner(node(id), []owner.PartEpoch{{Part: 7, Epoch: epoch}})
-	}
-	select {
-	case <-overtaken:
-		t.Error("the watch fired for a claim by the same node")
-	case <-time.After(50 * time.Millisecond):
-	}
-	table.setOwner(node("b"), []owner.PartEpoch{{Part: 7, Epoch: 3}})
-	<-overtaken
+	synctest.Test(t, func(t *testing.T) {
+		node := func(id string) client.Node { return client.Node{ID: id, API: id + ":1", Internal: id + ":2"} }
+		table := newRouteTable(node("a"))
+		overtaken := make(chan struct{})
+		go table.watch(t.Context(), 7, "a", func() { close(overtaken) })
+		for epoch, id := range map[int64]string{1: "a", 2: "a"} {
+			table.setOwner(node(id), []owner.PartEpoch{{Part: 7, Epoch: epoch}})
+		}
+		synctest.Wait()
+		select {
+		case <-overtaken:
+			t.Error("the watch fired for a claim by the same node")
+		default:
+		}
+		table.setOwner(node("b"), []owner.PartEpoch{{Part: 7, Epoch: 3}})
+		<-overtaken
+	})
 }

@@ -52,48 +52,6 @@ func TestAnyNodeServesAnyPartition(t *testing.T) {
 	g.reconcile()
 }
 
-func TestStopHandsOffAndKillIsTakenOver(t *testing.T) {
-	t.Parallel()
-	g := newGang(t, database(t), 3)
-	e := g.putOnSale("moves", 12, 4, 10)
-	seats := map[stock.SeatID]bool{}
-	var holds []stock.Command
-	take := func(m *member) {
-		for s := range 12 {
-			cmd := newHold(e, stock.SegmentNo(s+1), 3)
-			for _, seat := range g.mustDo(m, cmd).Hold.Seats {
-				if seats[seat.Seat] {
-					t.Errorf("seat %d was held twice", seat.Seat)
-				}
-				seats[seat.Seat] = true
-			}
-			holds = append(holds, cmd)
-		}
-	}
-	find := func(m *member) {
-		t.Helper()
-		for _, h := range holds {
-			if view, ok, err := m.Find(t.Context(), h.Hold); !ok || err != nil || view.State != stock.Held {
-				t.Errorf("hold %v: %v %v", h.Hold, ok, err)
-			}
-		}
-	}
-	take(g.nodes[0])
-	g.nodes[1].stop(t)
-	take(g.nodes[0]) // no need to wait: the command blocks until the new owner is ready
-	find(g.nodes[2])
-	g.settle(2)
-	g.nodes[2].kill()
-	g.settle(1)
-	take(g.nodes[0])
-	find(g.nodes[0])
-	again := g.start("n2", g.seeds[2])
-	g.settle(2)
-	take(again)
-	find(again)
-	g.reconcile()
-}
-
 // A hold keeps its original deadline across two planned stops.
 func TestHandOffKeepsDeadlines(t *testing.T) {
 	t.Parallel()

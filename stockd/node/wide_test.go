@@ -86,51 +86,6 @@ func (m *member) runWideSteps(t *testing.T, w *owner.Wide, n int) {
 	}
 }
 
-// After a coordinator crashes, an uncommitted hold is freed. A committed hold remains, even if its response was lost.
-func TestCoordinatorDiesAtEachStep(t *testing.T) {
-	t.Parallel()
-	g := newGang(t, database(t), 3)
-	e := g.putOnSale("wide", 3, 1, 20)
-	one, other := g.nodes[0], g.nodes[1]
-	const held = 5 // begin, three sub-holds, commit
-	var wides []owner.Wide
-	for n := range held {
-		w := newWide(e, int32(3*n), 1, 2, 3)
-		first := w
-		one.runWideSteps(t, &w, n+1)
-		wides = append(wides, first)
-	}
-	one.kill()
-	for n, w := range wides[:held-1] {
-		testkit.Until(t, "the seats of a hold whose coordinator has died are free", func() bool {
-			again := newWide(e, int32(3*n), 1, 2, 3)
-			return g.holdWide(other, again).Code == stock.CodeOK
-		})
-		if a := g.holdWide(other, w); a.Code != stock.CodeSeatTaken {
-			t.Errorf("after %d steps: a retry returned %+v", n+1, a)
-		}
-	}
-	w := wides[held-1]
-	if a := g.holdWide(other, w); a.Code != stock.CodeReplay {
-		t.Errorf("the retry of a committed hold returned %+v", a)
-	}
-	view, found, err := other.Find(t.Context(), w.Hold.ID)
-	if err != nil || !found || len(view.Seats) != 3 || !view.Wide() || view.State != stock.Held {
-		t.Fatalf("%+v %v %v", view, found, err)
-	}
-	g.settle(2) // the other nodes have taken over its partitions and sub-holds
-	if a, err := other.EndWide(t.Context(), view, stock.Request{}); err != nil || a.Code != stock.CodeOK {
-		t.Fatalf("%+v %v", a, err)
-	}
-	testkit.Until(t, "the seats that were released are free", func() bool {
-		return g.holdWide(g.nodes[2], newWide(e, 3*(held-1), 1, 2, 3)).Code == stock.CodeOK
-	})
-	if n := g.quotaTotal(); n != held*3 { // one live hold for each step
-		t.Errorf("document counters sum to %d, want %d", n, held*3)
-	}
-	g.reconcile()
-}
-
 // Many buyers request overlapping seats in several segments through all nodes. Each gets all of their seats or none,
 // and purchase limits apply across segments.
 func TestWideHoldsAreAtomicUnderContention(t *testing.T) {

@@ -160,3 +160,29 @@ func pgTool(t testing.TB, in []byte, name string, args ...string) []byte {
 	}
 	return out.Bytes()
 }
+
+// issueTickets pays a new order and returns its tickets.
+func (w *world) issueTickets(quantity int32) []ledger.Ticket {
+	w.t.Helper()
+	o, p := w.sandboxOrder(quantity, time.Minute)
+	w.submitPayPage(p, "success")
+	w.awaitState(o.ID, order.Issued)
+	tickets, err := w.ledger.TicketsOfOrder(w.t.Context(), o.ID)
+	if err != nil || len(tickets) != int(quantity) {
+		w.t.Fatalf("%d tickets, %v", len(tickets), err)
+	}
+	return tickets
+}
+
+// outsideTickets converts tickets to the data that their codes contain.
+func (w *world) outsideTickets(tickets []ledger.Ticket) (list []reconcile.OutsideTicket) {
+	w.t.Helper()
+	for _, ticket := range tickets {
+		code, err := w.service.TicketKeys().Parse(ticket.Code)
+		if err != nil {
+			w.t.Fatal(err)
+		}
+		list = append(list, reconcile.OutsideTicket{Where: "line 1", Ticket: code.Ticket, Event: code.Event, Seat: code.Seat})
+	}
+	return list
+}

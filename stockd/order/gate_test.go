@@ -9,10 +9,8 @@ import (
 	"github.com/google/uuid"
 
 	"ticketrush/internal/admission"
-	"ticketrush/internal/testkit"
 	"ticketrush/ledger"
 	"ticketrush/ledger/db"
-	"ticketrush/ledger/pgdev"
 	"ticketrush/stockd/order"
 	"ticketrush/stockd/order/steps"
 )
@@ -82,50 +80,6 @@ func TestCheckInAdmitsSeatOnce(t *testing.T) {
 	if err != nil || !late[0].Again || late[0].First.Ticket != entered || late[1].Again {
 		t.Errorf("uploaded scans: %+v, %v", late, err)
 	}
-}
-
-func TestNodeRestoresLostCheckIns(t *testing.T) {
-	t.Parallel()
-	server := testkit.StartPostgres(t, pgdev.Options{})
-	if _, err := ledger.Migrate(t.Context(), server.DSN("postgres")); err != nil {
-		t.Fatal(err)
-	}
-	w := newWorldAt(t, 1, server.DSN("postgres"))
-	_, tickets := w.orderWithTickets(3)
-	node, otherNode := w.service, w.newService()
-	for _, ticket := range tickets {
-		w.checkIn(node, ticket.ID, "north")
-	}
-	worker := node.AdmissionsWorker()
-	work := func() {
-		w.until("the ledger is reachable", func() bool { return worker(t.Context()) == nil })
-	}
-	work()
-
-	// The ledger loses all check-ins, and the last ticket too.
-	w.tamper(loseScans + "CREATE TABLE lost AS SELECT * FROM ledger.tickets WHERE id = '" +
-		tickets[2].ID.String() + "'; DELETE FROM ledger.tickets WHERE id IN (SELECT id FROM lost)")
-	wantRepeat := func(when string, s *order.Service, ticket uuid.UUID) {
-		t.Helper()
-		var v ledger.CheckinVerdict
-		w.until("the ledger is reachable", func() bool {
-			var err error
-			v, err = s.CheckIn(t.Context(), w.event.Number, ticket, "south", uuid.New(), uuid.New())
-			return err == nil
-		})
-		if !v.Again || v.First.Gate != "north" {
-			t.Errorf("%s: %+v", when, v)
-		}
-	}
-	wantRepeat("at the same node", node, tickets[0].ID)
-	if err := server.Restart(t.Context()); err != nil {
-		t.Fatal(err)
-	}
-	work()
-	wantRepeat("at another node", otherNode, tickets[1].ID)
-	w.tamper("INSERT INTO ledger.tickets SELECT * FROM lost")
-	work()
-	wantRepeat("after the ticket was issued again", otherNode, tickets[2].ID)
 }
 
 func TestSeatStaysAdmittedWhenItsTicketIsLost(t *testing.T) {

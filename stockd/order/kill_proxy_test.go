@@ -1,3 +1,5 @@
+//go:build fault
+
 package order_test
 
 import (

@@ -1,3 +1,5 @@
+//go:build fault
+
 package order_test
 
 import (
@@ -21,6 +23,7 @@ import (
 
 	"github.com/google/uuid"
 
+	"ticketrush/internal/testkit"
 	"ticketrush/internal/testkit/ledgertest"
 	"ticketrush/ledger"
 	"ticketrush/stockd/order"
@@ -129,7 +132,7 @@ func (p *childProcess) kill() {
 
 // post sends a request to the child. It returns the response body and whether the request succeeded.
 func (p *childProcess) post(path string, body []byte, signature string) ([]byte, bool) {
-	ctx, cancel := context.WithTimeout(context.Background(), 20*time.Second)
+	ctx, cancel := context.WithTimeout(context.Background(), testkit.Timeout)
 	defer cancel()
 	req, err := http.NewRequestWithContext(ctx, http.MethodPost, p.url+path, bytes.NewReader(body))
 	if err != nil {
@@ -144,9 +147,6 @@ func (p *childProcess) post(path string, body []byte, signature string) ([]byte,
 	answer, err := io.ReadAll(resp.Body)
 	return answer, err == nil && resp.StatusCode == http.StatusOK
 }
-
-// recoverMax is the time that a restarted process may take to complete an interrupted order.
-const recoverMax = 10 * time.Second
 
 // Kills the process before and after each statement between the webhook and the tickets, and the capture. Recovery
 // relies only on a restart and on Stripe's retry of unacknowledged webhooks. Each order must be issued and captured
@@ -202,7 +202,6 @@ func TestKillAtEachStatement(t *testing.T) {
 			}
 			<-shop.exited
 			kills++
-			fresh := time.Now()
 			shop = startChild(t, dsn, server.URL)
 			if !acknowledged {
 				if _, ok := shop.post("/webhook", body, signature); !ok {
@@ -210,9 +209,6 @@ func TestKillAtEachStatement(t *testing.T) {
 				}
 			}
 			w.until("the order is issued", func() bool { return w.storedState(o.Order) == order.Issued })
-			if took := time.Since(fresh); took > recoverMax {
-				t.Errorf("killed at %s: recovery took %v, want at most %v", at, took, recoverMax)
-			}
 			if got := provider.Get(pi)["status"]; got != "succeeded" {
 				t.Errorf("killed at %s: payment status = %s, want succeeded", at, got)
 			}

@@ -1,3 +1,5 @@
+//go:build fault
+
 package order_test
 
 import (
@@ -258,32 +260,6 @@ func startPostgres(t *testing.T, options pgdev.Options) *pgdev.Server {
 	return testkit.StartPostgres(t, options)
 }
 
-// issueTickets pays a new order and returns its tickets.
-func (w *world) issueTickets(quantity int32) []ledger.Ticket {
-	w.t.Helper()
-	o, p := w.sandboxOrder(quantity, time.Minute)
-	w.submitPayPage(p, "success")
-	w.awaitState(o.ID, order.Issued)
-	tickets, err := w.ledger.TicketsOfOrder(w.t.Context(), o.ID)
-	if err != nil || len(tickets) != int(quantity) {
-		w.t.Fatalf("%d tickets, %v", len(tickets), err)
-	}
-	return tickets
-}
-
-// outsideTickets converts tickets to the data that their codes contain.
-func (w *world) outsideTickets(tickets []ledger.Ticket) (list []reconcile.OutsideTicket) {
-	w.t.Helper()
-	for _, ticket := range tickets {
-		code, err := w.service.TicketKeys().Parse(ticket.Code)
-		if err != nil {
-			w.t.Fatal(err)
-		}
-		list = append(list, reconcile.OutsideTicket{Where: "line 1", Ticket: code.Ticket, Event: code.Event, Seat: code.Seat})
-	}
-	return list
-}
-
 // wantHigherEpoch starts a node on a restored ledger and checks that its epoch exceeds before, so that its routes win.
 func (w *world) wantHigherEpoch(dsn string, before int64) {
 	w.t.Helper()
@@ -293,4 +269,48 @@ func (w *world) wantHigherEpoch(dsn string, before int64) {
 	if now, _ := n.Owner(stock.PartitionOf(w.event.Number, 1)); now.Epoch <= before {
 		w.t.Errorf("partition epoch = %d, want more than %d", now.Epoch, before)
 	}
+}
+
+func TestNodeRestoresLostCheckIns(t *testing.T) {
+	t.Parallel()
+	server := testkit.StartPostgres(t, pgdev.Options{})
+	if _, err := ledger.Migrate(t.Context(), server.DSN("postgres")); err != nil {
+		t.Fatal(err)
+	}
+	w := newWorldAt(t, 1, server.DSN("postgres"))
+	_, tickets := w.orderWithTickets(3)
+	node, otherNode := w.service, w.newService()
+	for _, ticket := range tickets {
+		w.checkIn(node, ticket.ID, "north")
+	}
+	worker := node.AdmissionsWorker()
+	work := func() {
+		w.until("the ledger is reachable", func() bool { return worker(t.Context()) == nil })
+	}
+	work()
+
+	// The ledger loses all check-ins, and the last ticket too.
+	w.tamper(loseScans + "CREATE TABLE lost AS SELECT * FROM ledger.tickets WHERE id = '" +
+		tickets[2].ID.String() + "'; DELETE FROM ledger.tickets WHERE id IN (SELECT id FROM lost)")
+	wantRepeat := func(when string, s *order.Service, ticket uuid.UUID) {
+		t.Helper()
+		var v ledger.CheckinVerdict
+		w.until("the ledger is reachable", func() bool {
+			var err error
+			v, err = s.CheckIn(t.Context(), w.event.Number, ticket, "south", uuid.New(), uuid.New())
+			return err == nil
+		})
+		if !v.Again || v.First.Gate != "north" {
+			t.Errorf("%s: %+v", when, v)
+		}
+	}
+	wantRepeat("at the same node", node, tickets[0].ID)
+	if err := server.Restart(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	work()
+	wantRepeat("at another node", otherNode, tickets[1].ID)
+	w.tamper("INSERT INTO ledger.tickets SELECT * FROM lost")
+	work()
+	wantRepeat("after the ticket was issued again", otherNode, tickets[2].ID)
 }

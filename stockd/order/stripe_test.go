@@ -9,6 +9,7 @@ import (
 
 	"github.com/google/uuid"
 
+	"ticketrush/internal/testkit"
 	"ticketrush/ledger"
 	"ticketrush/stockd/order"
 	"ticketrush/stockd/payment/stripe"
@@ -30,7 +31,7 @@ func (w *world) useStripe(url string) {
 	var err error
 	w.stripe, err = stripe.New(stripe.Config{
 		Key: fake.Key, WebhookSecrets: []string{fake.Secret}, ShopURL: "https://shop.example.org", URL: url,
-		Pause: time.Millisecond, Timeout: 2 * time.Second, ImmediateMethods: true,
+		Pause: time.Millisecond, Timeout: testkit.Timeout, ImmediateMethods: true,
 	})
 	if err != nil {
 		w.t.Fatal(err)

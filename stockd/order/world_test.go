@@ -174,7 +174,7 @@ func (w *world) runNode(dsn string) {
 func startLoneNode(t testing.TB, dsn string) *node.Node {
 	t.Helper()
 	return nodetest.Start(t, node.Config{NodeID: "n1", APIAddr: freeport.Addr(), GossipAddr: freeport.Addr(),
-		Postgres: dsn, AllowNoFsync: true}, nodetest.Options{}).Node
+		Postgres: dsn, AllowNoFsync: true, PostgresConnections: nodetest.Connections}, nodetest.Options{}).Node
 }
 
 // putOnSale puts an event with the given number of segments on sale.
@@ -225,8 +225,8 @@ func (w *world) createEvent(slug string, chartID uuid.UUID) *node.Event {
 	return event
 }
 
-// waitTimeout is the timeout for conditions that are met almost at once on an idle machine.
-const waitTimeout = 20 * time.Second
+// waitTimeout detects hangs and does not measure speed.
+const waitTimeout = testkit.Timeout
 
 // until polls ok until it returns true, and fails the test on timeout.
 func (w *world) until(what string, ok func() bool) {

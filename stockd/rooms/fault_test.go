@@ -2,7 +2,6 @@ package rooms_test
 
 import (
 	"context"
-	"errors"
 	"net/http"
 	"strings"
 	"testing"
@@ -15,37 +14,6 @@ import (
 	"ticketrush/room"
 	"ticketrush/room/host"
 )
-
-// The owner crashes with claims in flight. After the takeover, all visitors with a pass are still admitted, the slot
-// limit holds, and the frontier has not moved back (the edges check that).
-func TestOwnerIsKilled(t *testing.T) {
-	t.Parallel()
-	g := newGang(t, database(t), 3)
-	r := g.enter(g.client(), "spring", slowRoom)
-	edges := []*edge{newEdge(t, "a", r), newEdge(t, "b", g.client().Room("spring"))}
-	c := g.startCrowd(edges, 1, 2*slotLimit)
-	c.waitForPasses(slotLimit / 3)
-	dead := g.ownerOf("spring")
-	dead.Crash()
-	began := time.Now()
-	c.waitForPasses(slotLimit - 5) // a stored grant whose response was lost is returned by the next claim
-	t.Logf("%d visitors admitted %v after the owner crashed", slotLimit-5, time.Since(began).Round(time.Millisecond))
-	c.waitForPasses(slotLimit)
-	c.end()
-	c.wantInside(r)
-	if granted := g.grants("spring", slotLimit); len(granted) != slotLimit {
-		t.Errorf("%d visitors were admitted, want %d", len(granted), slotLimit)
-	}
-	for _, e := range edges {
-		if e.mu.Lock(); e.fences < 2 {
-			t.Errorf("an edge saw %d owners, want at least 2", e.fences)
-		}
-		e.mu.Unlock()
-	}
-	if now := g.ownerOf("spring"); now == dead {
-		t.Error("the dead node owns the room")
-	}
-}
 
 // A stopping node stores the room's state before the hand-off, and the next owner takes over promptly.
 func TestOwnerIsStopped(t *testing.T) {
@@ -168,34 +136,6 @@ func TestClaimRespondsAfterCommit(t *testing.T) {
 	}
 }
 
-// A node with an unconfirmed session serves no room requests, not even from memory, because another node may own the
-// room.
-func TestUnconfirmedOwnerRejectsRequests(t *testing.T) {
-	t.Parallel()
-	server, dsn := ownServer(t)
-	g := newGang(t, dsn, 1)
-	r := g.enter(g.client(), "spring", slowRoom)
-	now := time.Now()
-	e := room.NewEdge("a", 1, now)
-	report := e.Report(now)
-	if _, err := r.Sync(t.Context(), &report); err != nil {
-		t.Fatal(err)
-	}
-	if err := server.Kill(); err != nil {
-		t.Fatal(err)
-	}
-	testkit.Until(t, "the session's confirmation expires", func() bool { return !g.nodes[0].Promising() })
-	ctx, cancel := context.WithTimeout(t.Context(), 500*time.Millisecond)
-	defer cancel()
-	if answer, err := r.Sync(ctx, &report); err == nil {
-		t.Errorf("an owner without its ledger returned %+v", answer)
-	}
-	if err := server.Resume(t.Context()); err != nil {
-		t.Fatal(err)
-	}
-	testkit.Until(t, "a successful sync", func() bool { _, err := r.Sync(t.Context(), &report); return err == nil })
-}
-
 // Another node claims the partition and opens the room while the owner is paused. The old owner must not grant a pass.
 func TestAPausedOwnerGrantsNothing(t *testing.T) {
 	t.Parallel()
@@ -289,30 +229,6 @@ func TestRoomFailureIsIsolated(t *testing.T) {
 		state, err := broken.Describe(t.Context())
 		return err == nil && state.NotReady == "" && state.Phase == room.PhaseOpen
 	})
-}
-
-// Postgres restarts with claims in flight. All acknowledged claims survive, and the room keeps running.
-func TestRoomSurvivesPostgresRestart(t *testing.T) {
-	t.Parallel()
-	server, dsn := ownServer(t)
-	g := newGang(t, dsn, 2)
-	r := g.enter(g.client(), "spring", slowRoom)
-	edges := []*edge{newEdge(t, "a", r)}
-	c := g.startCrowd(edges, 1, 2*slotLimit)
-	c.waitForPasses(slotLimit / 4)
-	if err := server.Restart(t.Context()); err != nil {
-		t.Fatal(err)
-	}
-	c.waitForPasses(slotLimit / 2)
-	if err := errors.Join(server.Kill(), server.Resume(t.Context())); err != nil {
-		t.Fatal(err)
-	}
-	c.waitForPasses(slotLimit)
-	c.end()
-	c.wantInside(r)
-	if granted := g.grants("spring", slotLimit); len(granted) != slotLimit {
-		t.Errorf("%d visitors were admitted, want %d", len(granted), slotLimit)
-	}
 }
 
 // A node that does not own the room returns the owner's address to direct clients, and forwards other requests.

@@ -8,7 +8,6 @@ import (
 	"ticketrush/internal/testkit"
 	"ticketrush/internal/testkit/ledgertest"
 	"ticketrush/internal/testkit/nodetest"
-	"ticketrush/ledger"
 	"ticketrush/ledger/pgdev"
 	"ticketrush/pass"
 	"ticketrush/room"
@@ -142,19 +141,6 @@ func (g *gang) enter(c *client.Client, name string, set room.Settings) *client.R
 // ownServer starts a private Postgres that the test may stop or restart.
 func ownServer(t testing.TB) (*pgdev.Server, string) {
 	t.Helper()
-	testkit.NeedPostgres(t)
-	server, err := pgdev.Start(t.Context(), pgdev.Options{Durable: true})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		if err := server.Stop(); err != nil {
-			t.Error(err)
-		}
-	})
-	dsn := server.DSN("postgres")
-	if _, err := ledger.Migrate(t.Context(), dsn); err != nil {
-		t.Fatal(err)
-	}
-	return server, dsn
+	server := ledgertest.StartServer(t)
+	return server, server.DSN("postgres")
 }

@@ -26,6 +26,10 @@ import (
 // InternalKey is the shared secret that authenticates calls between the nodes that [ClusterConfig] configures.
 const InternalKey = "0123456789abcdef"
 
+// Connections is the size of a test node's pool. Each new Postgres backend first fills its caches, so small pools are
+// much cheaper for short tests.
+const Connections = 4
+
 // unusedAddr is advertised as the API address. The nodes serve no API.
 const unusedAddr = "127.0.0.1:9"
 
@@ -35,7 +39,7 @@ func ClusterConfig(dsn string, gossip []string, i int) node.Config {
 	return node.Config{
 		NodeID: fmt.Sprintf("n%d", i), APIAddr: unusedAddr, GossipAddr: gossip[i], Join: gossip,
 		GossipKey: bytes.Repeat([]byte{1}, 32), InternalKey: InternalKey, Postgres: dsn, AllowNoFsync: true,
-		BalanceAfter: 500 * time.Millisecond, MoveCooldown: time.Second, Lanes: 1,
+		BalanceAfter: 500 * time.Millisecond, MoveCooldown: time.Second, Lanes: 1, PostgresConnections: Connections,
 	}
 }
 

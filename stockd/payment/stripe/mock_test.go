@@ -11,7 +11,6 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/google/uuid"
 
@@ -25,8 +24,8 @@ import (
 func startMock(t *testing.T) string {
 	t.Helper()
 	testkit.SkipIfShort(t, "builds stripe-mock")
-	build := exec.CommandContext(t.Context(), "go", "tool", "-n",
-		"-modfile="+filepath.Join("..", "..", "..", "scripts", "tools", "stripe-mock", "go.mod"), "stripe-mock")
+	build := exec.CommandContext(t.Context(), "go", "run", "-exec=echo",
+		"-modfile="+filepath.Join("..", "..", "..", "scripts", "tools", "stripe-mock", "go.mod"), "tool")
 	build.Env = append(os.Environ(), "GOWORK=off")
 	var errs bytes.Buffer
 	build.Stderr = &errs
@@ -43,7 +42,7 @@ func startMock(t *testing.T) string {
 		_ = mock.Process.Kill()
 		_ = mock.Wait()
 	})
-	testkit.Poller{Timeout: 30 * time.Second}.Until(t, "stripe-mock listens", func() bool {
+	testkit.Until(t, "stripe-mock listens", func() bool {
 		c, err := net.Dial("tcp", addr)
 		if err == nil {
 			c.Close()
@@ -59,7 +58,7 @@ func TestRequestsMatchStripeOpenAPI(t *testing.T) {
 	t.Parallel()
 	url := startMock(t)
 	p, err := stripe.New(stripe.Config{Key: "sk_test_123", WebhookSecrets: []string{"whsec_0000000000000000"},
-		ShopURL: "https://shop.example.org", URL: url, Timeout: 10 * time.Second})
+		ShopURL: "https://shop.example.org", URL: url, Timeout: testkit.Timeout})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/google/uuid"
 
+	"ticketrush/internal/testkit"
 	"ticketrush/stockd/order"
 	"ticketrush/stockd/payment/stripe"
 	"ticketrush/stockd/payment/stripe/fake"
@@ -30,7 +31,7 @@ func newFixture(t *testing.T) *fixture {
 	server := httptest.NewServer(bank)
 	t.Cleanup(server.Close)
 	p, err := stripe.New(stripe.Config{Key: fake.Key, WebhookSecrets: []string{fake.Secret},
-		ShopURL: "https://shop.example.org/", URL: server.URL, Pause: time.Microsecond, Timeout: time.Second})
+		ShopURL: "https://shop.example.org/", URL: server.URL, Pause: time.Microsecond, Timeout: testkit.Timeout})
 	if err != nil {
 		t.Fatal(err)
 	}
