@@ -1,7 +1,7 @@
 # Linters that find bugs or keep one way of doing things; taste is left to review.
 version: "2"
 run:
-  build-tags: [browser, deploy, load]
+  build-tags: [browser, compat, deploy, fault, load, nobadger, nomysql, nopgx] # the last three are the Makefile's
 linters:
   default: none
   enable:

@@ -5,7 +5,11 @@ export GOWORK := off
 # Property tests draw the same cases in every run. RAPID_SEED=0 selects a random seed.
 export RAPID_SEED ?= 1
 
-SQLC := CGO_ENABLED=0 $(GO) tool -modfile=scripts/tools/go.mod sqlc
+# The demo, the tests, the checks and the package all compile with these flags, so each dependency is compiled once.
+# They are xcaddy's, without debug information. -trimpath also lets all clones share the build cache.
+export BUILD_TAGS := nobadger,nomysql,nopgx
+export CGO_ENABLED := 0
+export GOFLAGS := $(shell $(GO) env GOFLAGS) -trimpath -gcflags=all=-dwarf=false -tags=$(BUILD_TAGS)
 
 TEST_FLAGS ?= -timeout 25m
 PKG = ./...
@@ -15,15 +19,16 @@ PKG = ./...
 help: ## Show the targets.
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | awk -F':.*## ' '{printf "  make %-13s %s\n", $$1, $$2}'
 
-build: bin/stockd bin/caddy ## Build bin/stockd and bin/caddy.
+build: ## Build bin/stockd and bin/caddy.
+	scripts/build.sh ./stockd ./caddymodule/internal/caddy
 
 bin/stockd: FORCE
-	$(GO) build -ldflags "-X 'ticketrush/stockd/serve.built=$$(scripts/version.sh)'" -o bin/stockd ./stockd
+	scripts/build.sh ./stockd
 
 bin/caddy: FORCE
-	./xcaddy.sh
+	scripts/build.sh ./caddymodule/internal/caddy
 
-package: build ## Build a Debian package and an archive of both programs in dist/.
+package: ## Build a Debian package and an archive of both programs in dist/.
 	scripts/package.sh
 
 # The first prerequisite of targets that need root, so that they fail before they build or install anything.
@@ -32,10 +37,10 @@ need-root:
 	@[ "$$(id -u)" = 0 ] || { echo 'These tests create namespaces, so they need root: sudo env "PATH=$$PATH" make $(MAKECMDGOALS)' >&2; exit 1; }
 
 .PHONY: test-package
-test-package: need-root bin/caddy ## Install, upgrade and remove the package in a separate Debian root; needs root.
+test-package: need-root ## Install, upgrade and remove the package in a separate Debian root; needs root.
 	scripts/package.sh --test
 	root=$$(scripts/need-debian-root.sh) && released=$$(scripts/released.sh deb) && \
-		DEBIAN_ROOT="$$root" RELEASED_DEB="$$released" $(GO) test -tags deploy -count=1 -parallel 3 \
+		DEBIAN_ROOT="$$root" RELEASED_DEB="$$released" $(GO) test -tags $(BUILD_TAGS),deploy -count=1 -parallel 3 \
 		$(TEST_FLAGS) ./test/packaging
 
 postgres: ## Install a Postgres server if there is none.
@@ -54,13 +59,22 @@ example: postgres build ## Run the example of a shop with its own checkout, behi
 	$(GO) build -o bin/example-shop ./examples/shop
 	bin/example-shop
 
-test: postgres nginx ## Run all tests against a private Postgres; PKG=./stockd/stock selects packages.
+test: postgres nginx ## Run the tests for an ordinary change against a private Postgres; PKG=./stockd/stock selects packages.
 	PKG="$(PKG)" scripts/test.sh $(TEST_FLAGS)
 
+.PHONY: test-compat test-fault test-all
+test-compat: postgres nginx ## Run the tests that need the programs of a release.
+	PKG="$(PKG)" TIER=compat scripts/test.sh $(TEST_FLAGS)
+
+test-fault: postgres nginx ## Run the tests that kill nodes, or crash, restore and fail over Postgres.
+	PKG="$(PKG)" TIER=fault scripts/test.sh $(TEST_FLAGS)
+
+test-all: postgres nginx ## Run test, test-compat and test-fault together.
+	PKG="$(PKG)" TAGS=compat,fault scripts/test.sh $(TEST_FLAGS)
+
 .PHONY: test-install
-test-install: postgres bin/caddy ## Run the installation guide's commands, with a network namespace per machine. Needs root.
-	stockd=$$PWD/bin/test/stockd && $(GO) build -buildvcs=false -o "$$stockd" ./stockd && \
-		STOCKD="$$stockd" CADDY="$$PWD/bin/caddy" $(GO) test -tags deploy -count=1 \
+test-install: postgres build ## Run the installation guide's commands, with a network namespace per machine. Needs root.
+	STOCKD="$$PWD/bin/stockd" CADDY="$$PWD/bin/caddy" $(GO) test -tags $(BUILD_TAGS),deploy -count=1 \
 		$(if $(filter 0,$(shell id -u)),,-exec "sudo -E") $(TEST_FLAGS) ./test/install
 
 test-short: ## Run the fast tests, which need no Postgres, nginx or built programs; PKG selects packages.
@@ -69,34 +83,33 @@ test-short: ## Run the fast tests, which need no Postgres, nginx or built progra
 .PHONY: test-monitoring
 test-monitoring: postgres build ## Test the alert rules and dashboards with a real Prometheus, during a rush and failures.
 	scripts/need-prometheus.sh
-	PKG=./test/monitoring scripts/test.sh -tags deploy -count=1 $(TEST_FLAGS)
+	PKG=./test/monitoring TAGS=deploy scripts/test.sh -count=1 $(TEST_FLAGS)
 
-# The first time, building Caddy for it takes up to ten minutes on two busy cores; its tests then take about twenty.
 browser: postgres nginx dokuwiki build ## Test the demo, a third-party site and the proxy recipes in Chromium; BROWSER_FLAGS="-run AnySite" selects tests.
 	chromium=$$(scripts/need-chromium.sh) && axe=$$(scripts/need-axe.sh) && htmx=$$(scripts/need-htmx.sh) && \
 		traefik=$$(scripts/need-traefik.sh) && CHROMIUM="$$chromium" AXE="$$axe" HTMX="$$htmx" TRAEFIK="$$traefik" \
-		$(GO) test -tags browser -count=1 -timeout 60m $(BROWSER_FLAGS) ./test/browser
+		$(GO) test -tags $(BUILD_TAGS),browser -count=1 -timeout 60m $(BROWSER_FLAGS) ./test/browser
 
 test-containers: need-root postgres build ## Validate the Compose file and the Helm chart, and run their containers as processes. Needs root.
 	tools=$$(scripts/need-container-tools.sh) && PATH="$$tools:$$PATH" \
-		$(GO) test -tags deploy -count=1 -parallel 4 $(TEST_FLAGS) ./test/containers
+		$(GO) test -tags $(BUILD_TAGS),deploy -count=1 -parallel 4 $(TEST_FLAGS) ./test/containers
 
 browser-walk: postgres build ## Run three browser tests: from the queue to the ticket, from a new event to the door, and the edge's live page.
 	chromium=$$(scripts/need-chromium.sh) && axe=$$(scripts/need-axe.sh) && CHROMIUM="$$chromium" AXE="$$axe" \
-		$(GO) test -tags browser -count=1 -run '^Test(QueueToTicket|SaleToDoor|LivePageOfEdge)$$' ./test/browser
+		$(GO) test -tags $(BUILD_TAGS),browser -count=1 -run '^Test(QueueToTicket|SaleToDoor|LivePageOfEdge)$$' ./test/browser
 
 screenshot: ## Run the same test and write the README's image, docs/images/demo.png.
 	SCREENSHOT="$(CURDIR)/docs/images/demo.png" $(MAKE) browser-walk
 
 race: postgres nginx ## Run all tests, and the nodes that they start, under the race detector.
-	$(GO) test -race $(TEST_FLAGS) $(PKG)
+	PKG="$(PKG)" TAGS=compat,fault scripts/test.sh -race $(TEST_FLAGS)
 
 RACE_PACKAGES = ./stockd/node ./stockd/rooms ./stockd/cluster ./stockd/api/conns ./stockd/api/shed ./room/host \
 	./caddymodule/line ./caddymodule/upstream ./client ./internal/batch ./internal/pgconn
 RACE_CLUSTER_TESTS = EndToEnd|LimitsOverThreeNodes|EdgesShareOneQueue|LimitsHoldUnderConcurrentClaims|ReloadsUnderLoad
 race-core: postgres ## Run the concurrent packages and a few cluster tests under the race detector.
-	PKG="$(RACE_PACKAGES)" scripts/test.sh -race $(TEST_FLAGS)
-	PKG="./caddymodule ./stockd/api" scripts/test.sh -race -run '^Test($(RACE_CLUSTER_TESTS))$$' $(TEST_FLAGS)
+	PKG="$(RACE_PACKAGES)" TAGS=fault scripts/test.sh -race $(TEST_FLAGS)
+	PKG="./caddymodule ./stockd/api" TAGS=fault scripts/test.sh -race -run '^Test($(RACE_CLUSTER_TESTS))$$' $(TEST_FLAGS)
 
 check: ## Check formatting, lint, API compatibility, generated code, the Caddyfile, OpenAPI and links.
 	scripts/check.sh
@@ -114,7 +127,7 @@ freeze-schema: postgres ## Release the current schema: freeze its migrations, an
 	scripts/freeze-schema.sh
 
 load: postgres ## Run the overload tests and print their measurements.
-	$(GO) test -tags load -run TestLoad -v -count=1 -timeout 30m ./stockd/api
+	$(GO) test -tags $(BUILD_TAGS),load -run TestLoad -v -count=1 -timeout 30m ./stockd/api
 
 SEEDS ?= 10000
 PEOPLE ?= 1000000
@@ -142,7 +155,7 @@ bots: postgres build ## Attack a local deployment with and without the bot filte
 	bin/bots $(BOTS_FLAGS)
 
 generate: ## Write ledger/db from queries/, ledger/migrations/ and ledger/functions/; charts/arena.json; the waiting page's minified scripts.
-	$(SQLC) generate
+	$(GO) run -modfile=scripts/tools/go.mod tool generate
 	$(GO) run ./charts/arena > charts/arena.json
 	$(GO) run ./caddymodule/page/internal/generate caddymodule/page
 

@@ -41,6 +41,7 @@ var allowed = map[string][]string{
 
 	"caddymodule/internal/admin": {"caddymodule/internal/history", "caddymodule/internal/respond", "caddymodule/line",
 		"room", "room/host"},
+	"caddymodule/internal/caddy":      {"caddymodule/program"},
 	"caddymodule/internal/history":    {},
 	"caddymodule/internal/live":       {"stockd/web/admin"},
 	"caddymodule/internal/captcha":    {"caddymodule/internal/request", "caddymodule/page", "caddymodule/upstream"},
@@ -281,7 +282,8 @@ var parseSources = sync.OnceValues(func() ([]source, error) {
 		if err != nil {
 			return err
 		}
-		if d.IsDir() && p != "." && (strings.HasPrefix(d.Name(), ".") || d.Name() == "node_modules" || d.Name() == "tools") {
+		if d.IsDir() && p != "." && (strings.HasPrefix(d.Name(), ".") ||
+			slices.Contains([]string{"bin", "dist", "node_modules", "tools"}, d.Name())) {
 			return fs.SkipDir
 		}
 		if d.IsDir() || !strings.HasSuffix(p, ".go") {

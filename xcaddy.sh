@@ -39,7 +39,7 @@ mkdir -p "$(dirname "$output")"
 both=$version+ticketrush.$(scripts/version.sh | tr -d '()' | tr + .)
 flags="-ldflags='-w -s -X github.com/caddyserver/caddy/v2.CustomVersion=$both' -trimpath -tags=nobadger,nomysql,nopgx"
 export XCADDY_GO_BUILD_FLAGS=${XCADDY_GO_BUILD_FLAGS-$flags}
-go tool xcaddy build "$version" --output "$output" --with ticketrush/caddymodule --replace "ticketrush=$PWD" "${more[@]}" >&2
+go run github.com/caddyserver/xcaddy/cmd/xcaddy build "$version" --output "$output" --with ticketrush/caddymodule --replace "ticketrush=$PWD" "${more[@]}" >&2
 
 have=$("$output" list-modules --skip-standard)
 for module in "${modules[@]}"; do

@@ -6,7 +6,7 @@ cd "$(dirname "$0")/.."
 dir=$(mktemp -d)
 trap 'rm -rf "$dir"' EXIT
 
-go run ./stockd keys new --out "$dir/room.keys" >/dev/null
+bin/stockd keys new --out "$dir/room.keys" >/dev/null
 head -c 32 /dev/urandom | base64 >"$dir/internal.key"
 export XDG_DATA_HOME="$dir/data" XDG_CONFIG_HOME="$dir/config" HOME="$dir"
 export ROOM_KEYS_FILE="$dir/room.keys" INTERNAL_KEY_FILE="$dir/internal.key" CADDY_ADMIN="unix/$dir/admin.sock"

@@ -2,7 +2,7 @@
 # All checks that need no running server. Each prints its name; the first that fails stops the run.
 set -euo pipefail
 cd "$(dirname "$0")/.."
-export GOWORK=off
+export GOWORK=off GOGC=${GOGC:-400}
 
 step() { printf -- '-- %s\n' "$1"; }
 
@@ -10,12 +10,9 @@ step "gofmt"
 unformatted=$(git ls-files '*.go' | xargs gofmt -l)
 [ -z "$unformatted" ] || { echo "not gofmt-ed:"; echo "$unformatted"; exit 1; }
 
-step "go vet"
-go vet ./...
-go vet -tags load ./stockd/api
-
-step "golangci-lint"
-go tool -modfile=scripts/tools/lint/go.mod golangci-lint run --allow-parallel-runners ./...
+# Unlike `go tool`, `go run tool` compiles with the Makefile's flags, and so reuses the packages of the other builds.
+step "golangci-lint, which includes go vet"
+go run -modfile=scripts/tools/lint/go.mod tool run --allow-parallel-runners ./...
 
 step "ESLint and tsc --checkJs"
 scripts/check-js.sh
@@ -27,14 +24,14 @@ step "apidiff: the exported Go API is compatible with the last release"
 scripts/check-api.sh
 
 step "sqlc diff: ledger/db is what queries/, the migrations and the functions say"
-CGO_ENABLED=0 go tool -modfile=scripts/tools/go.mod sqlc diff
+CGO_ENABLED=0 go run -modfile=scripts/tools/go.mod tool diff
 
 step "house rules, the OpenAPI contracts, and the manual's links and reference pages"
 go test -count=1 -run '^Test(House|Contract|Links|Reference)' . ./stockd/api
 go test -count=1 -run '^TestContract' ./caddymodule
 
 step "Caddyfile: formatted, adapts and validates"
-./xcaddy.sh
+scripts/build.sh ./stockd ./caddymodule/internal/caddy
 scripts/check-caddyfile.sh
 
 step "shell scripts parse"

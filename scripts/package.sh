@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Builds the Debian package and ticketrush-VERSION-linux-ARCH.tar.gz in dist/, from bin/caddy and a static stockd.
+# Builds the Debian package and ticketrush-VERSION-linux-ARCH.tar.gz in dist/, from xcaddy's edge and a static stockd.
 # The same commit in the same directory gives the same bytes.
 # With --test, it builds them without compression in bin/package/, for the tests.
 set -euo pipefail
@@ -26,7 +26,7 @@ dir=$dist/$name
 rm -rf "$dist"
 mkdir -p "$dir"/{systemd,charts,compose,data} # data is the empty volume of the container
 go build -trimpath -ldflags "-s -w -X 'ticketrush/stockd/serve.built=$version'" -o "$dir/stockd" ./stockd
-cp bin/caddy "$dir/ticketrush-caddy"
+CADDY_OUTPUT=$dir/ticketrush-caddy ./xcaddy.sh
 ln "$dir/ticketrush-caddy" "$dir/caddy"
 go run -trimpath ./scripts/notices "$dir/stockd" "$dir/ticketrush-caddy" >"$dir/THIRD-PARTY-NOTICES"
 cp -r docs deploy/{etc,monitoring,helm,README.md,Containerfile} "$dir"

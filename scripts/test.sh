@@ -1,32 +1,46 @@
 #!/usr/bin/env bash
 # Runs the tests of the packages in $PKG (default ./...) and prints a summary. Arguments are passed to `go test`.
+# $TAGS adds build tags. With TIER=compat or TIER=fault, only the tests in files with that build tag run.
 # A skipped test fails the run, except with -short.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
 read -ra packages <<<"${PKG:-./...}"
-if [ "${packages[*]}" = ./... ]; then
+flags=(-json -vet=off) # `make check` runs go vet
+[ -z "${TAGS:-}${TIER:-}" ] || flags+=(-tags "${BUILD_TAGS:-},${TAGS:-},${TIER:-}")
+
+if [ -n "${TIER:-}" ]; then
+	mapfile -t files < <(git grep --untracked -lx "//go:build $TIER" -- '*_test.go')
+	flags+=(-run "^($(sed -nE 's/^func (Test\w+)\(.*/\1/p' "${files[@]}" | paste -sd'|'))\$")
+	[ "${packages[*]}" != ./... ] || mapfile -t packages < <(dirname "${files[@]/#/./}" | sort -u)
+elif [ "${packages[*]}" = ./... ]; then
 	# go test starts packages in the order given, and runs each once. Start the slowest first, so that none of them runs
 	# alone at the end.
 	packages=(./caddymodule ./stockd/api ./stockd/command ./stockd/order ./stockd/node ./test/chaos ./stockd/rooms
 		./ledger ./...)
 fi
 
-# Cluster tests mostly wait for timers and other processes, so two cores can run three packages at a time.
+# Cluster tests mostly wait for timers and other processes, so more of them run at a time than there are cores.
 cores=$(nproc 2>/dev/null || getconf _NPROCESSORS_ONLN)
-jobs=$((cores < 3 ? 3 : cores))
+flags+=(-p "$((cores < 3 ? 3 : cores))" -parallel 6)
+
+# Each test clones a database of about a thousand files, which is much faster in memory than on a disk.
+if read -r free options < <(findmnt -nbo AVAIL,OPTIONS /dev/shm 2>/dev/null | tail -1) &&
+	((free > 4 << 30)) && [[ $options != *noexec* && -z ${TMPDIR:-} ]]; then
+	TMPDIR=$(mktemp -d /dev/shm/XXXX)
+	export TMPDIR
+	trap 'rm -rf "$TMPDIR"' EXIT
+	chmod 1777 "$TMPDIR" # Postgres runs as another user
+fi
+
+export GOGC=${GOGC:-400} # trades memory for CPU time, also in the compiler and the started programs
 
 allow_skips=false
 for arg in "$@"; do
-	if [ "$arg" = -short ]; then allow_skips=true; fi
+	case $arg in
+	-short) allow_skips=true ;;
+	-race) export CGO_ENABLED=1 ;;
+	esac
 done
 
-log=$(mktemp)
-trap 'rm -f "$log"' EXIT
-
-# `make check` runs go vet.
-status=0
-go test -json -vet=off -p "$jobs" "${packages[@]}" "$@" >"$log" || status=$?
-
-go run ./scripts/summary -allow-skips="$allow_skips" <"$log" || status=1
-exit "$status"
+go test "${flags[@]}" "${packages[@]}" "$@" | go run ./scripts/summary -allow-skips="$allow_skips"
