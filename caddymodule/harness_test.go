@@ -51,7 +51,7 @@ func freePort(t testing.TB) int {
 }
 
 // newEdge prepares a Caddy in the test process, for a test that inspects its internals. Caddy is a singleton, so such a
-// test cannot run in parallel. Call load to start it.
+// test cannot run in parallel; all others use newChildEdge. Call load to start it.
 func newEdge(t testing.TB) *edge {
 	t.Helper()
 	e := prepareEdge(t)

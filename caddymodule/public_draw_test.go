@@ -24,7 +24,8 @@ func withOpening(site string, in time.Duration) string {
 func TestLobbyIsDrawn(t *testing.T) {
 	t.Parallel()
 	e := newChildEdge(t)
-	e.mustLoad("", withOpening(shop, time.Hour))
+	site, opens := withOpening(shop, time.Hour), time.Now().Add(time.Hour)
+	e.mustLoad("", site)
 	fans := make([]*fan, 12)
 	for i := range fans {
 		fans[i] = e.fan()
@@ -43,7 +44,9 @@ func TestLobbyIsDrawn(t *testing.T) {
 	if a := fans[0].claim(); a.StatusCode != http.StatusAccepted || a.json(t)["rank"] != "0" {
 		t.Errorf("a claim in the lobby: %d %s", a.StatusCode, a.text)
 	}
-	e.mustLoad("", withOpening(shop, 0))
+	// The lobby closes five seconds before the opening. With a running clock, the first of the draw could miss their
+	// turn on a slow machine.
+	e.setClock(testClock{Frozen: opens.Add(-2 * time.Second)})
 	e.until("the draw is done", func() bool { return fans[0].get("/.wr/v1/demo/place").json(t)["rank"] != "0" })
 	late := e.fan()
 	latecomer := late.join().json(t)
@@ -86,6 +89,7 @@ func TestLobbyIsDrawn(t *testing.T) {
 	checkDrawIsCacheable(t, e)
 	// The three slots go to the first three of the draw, regardless of who claims first.
 	e.until("three are inside", func() bool {
+		e.advance(time.Second)
 		for _, f := range slices.Backward(fans) {
 			f.claim()
 		}
