@@ -67,10 +67,10 @@ func openPool(dsn string, connections int) (*sql.DB, error) {
 //
 // The SELECT makes the backend keep its memory between flushes, by allocating and freeing a large block. glibc trims
 // the heap above twice the size of the largest block that the process has freed. Without such a block the threshold is
-// 128 kB, less than a flush uses.
+// 128 kB, less than a flush uses. The calls are nested because repeat costs time for each copy, not for each byte.
 const laneSettings = `SET plan_cache_mode = force_generic_plan; SET jit = off; SET search_path = ledger;
 	SET enable_seqscan = off; SET enable_bitmapscan = off; SET enable_hashjoin = off; SET enable_mergejoin = off;
-	SET enable_hashagg = off; SELECT octet_length(repeat('x', 8000000))`
+	SET enable_hashagg = off; SELECT octet_length(repeat(repeat('x', 8000), 1000))`
 
 // openLane opens a flush connection and prepares its statements. Closing the returned pool closes the connection, even
 // during a call.
