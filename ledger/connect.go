@@ -81,7 +81,7 @@ func (l *DB) openLane(ctx context.Context, queries ...string) (_ *sql.DB, prepar
 	if err := l.group.Wait(ctx); err != nil {
 		return nil, nil, err
 	}
-	options := pgconn.Options{Config: l.config, OnFull: l.yield,
+	options := pgconn.Options{Config: l.config, OnFull: l.limit.Yield,
 		FinishAbandoned: true, // otherwise a batch that is slower than the caller's timeout would restart forever
 		Settings:        map[string]string{"lock_timeout": "3s", "statement_timeout": "0"}}
 	options.Config.BinaryParameters = true

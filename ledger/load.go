@@ -24,7 +24,7 @@ type HoldRow struct {
 // Load reads the stock of partitions. It skips past events unless they have active holds. Call it after Claim has
 // returned: only a new snapshot includes what the previous owner committed while the claim was waiting.
 func (l *DB) Load(ctx context.Context, parts []stock.PartitionID) ([]owner.StoredSegment, error) {
-	rows, err := l.SegmentsOfParts(ctx, convertInts[int32](parts))
+	rows, err := l.handover.SegmentsOfParts(ctx, convertInts[int32](parts))
 	if err != nil {
 		return nil, err
 	}
@@ -32,7 +32,7 @@ func (l *DB) Load(ctx context.Context, parts []stock.PartitionID) ([]owner.Store
 	for i, r := range rows {
 		segments[i] = storedSegment(db.SegmentsByIDRow(r))
 	}
-	return segments, l.loadStock(ctx, segments)
+	return segments, l.handover.loadStock(ctx, segments)
 }
 
 // LoadSegments reads additional segments of partitions that the caller already owns.

@@ -22,6 +22,9 @@ type Options struct {
 	// Connections is the size of the pool, which excludes lanes. 0 means 24: commits mostly wait for the disk, and
 	// concurrent ones share an fsync.
 	Connections int
+	// Handover reserves two of the Connections for Claim, Load and ReleaseParts, if there are at least eight. A partition
+	// that changes its owner then does not compete with requests for a connection.
+	Handover bool
 	// AllowNoFsync accepts a server that may lose acknowledged commits when its machine crashes. Use it only for tests and
 	// disposable demos.
 	AllowNoFsync bool
@@ -31,8 +34,9 @@ type Options struct {
 
 const (
 	// DefaultConnections is the default of Options.Connections.
-	DefaultConnections = 24
-	defaultTimeout     = time.Minute
+	DefaultConnections  = 24
+	defaultTimeout      = time.Minute
+	handoverConnections = 2
 	// connectionLifetime makes the pool reconnect periodically, so it notices when a host name moves to another primary.
 	connectionLifetime = 5 * time.Minute
 )
@@ -50,7 +54,9 @@ type DB struct {
 	config pq.Config
 	group  *pgconn.Group
 	pool   *sql.DB
-	yield  func() // makes the pool release connections for the probe and the lanes
+	limit  *pgconn.Limit
+	// handover runs claims, loads and releases: on their own pool with Options.Handover, and otherwise it is this DB.
+	handover *DB
 	// sessions runs on the dedicated probe connection, so that session renewals never queue behind requests.
 	sessions      *db.Queries
 	close         func() error
@@ -72,19 +78,31 @@ func Open(ctx context.Context, dsn string, options Options) (*DB, error) {
 	l := &DB{config: config, group: pgconn.NewGroup(), turns: batch.NewTurns()}
 	pooled := poolOptions(config, cmp.Or(options.Timeout, defaultTimeout))
 	size := cmp.Or(options.Connections, DefaultConnections)
-	l.pool = l.group.Open(pooled, size)
-	l.yield = (&yieldingPool{pool: l.pool, size: size}).yield
-	l.pool.SetConnMaxLifetime(connectionLifetime)
-	l.Queries = db.New(errorMapper{newStatementCache(l.pool, l.group.Wait)})
+	l.handover = l
+	if options.Handover && size >= 4*handoverConnections {
+		size -= handoverConnections
+		l.handover = &DB{group: l.group}
+		urgent := pooled
+		urgent.OnFull = func() { l.limit.Yield() }
+		l.handover.openPool(urgent, handoverConnections)
+	}
+	l.openPool(pooled, size)
+	l.limit = pgconn.NewLimit(l.pool, size)
 	l.bulk = bulk.New(l.Queries, l.turns)
-	pooled.Probe, pooled.OnFull = true, l.yield
+	pooled.Probe, pooled.OnFull = true, l.limit.Yield
 	probe := l.group.Open(pooled, 1)
 	l.sessions = db.New(errorMapper{newStatementCache(probe, nil)})
-	l.close = func() error { return errors.Join(l.pool.Close(), probe.Close()) }
+	l.close = func() error { return errors.Join(l.pool.Close(), l.handover.pool.Close(), probe.Close()) }
 	if err := l.checkServer(ctx, options); err != nil {
 		return nil, errors.Join(err, l.Close())
 	}
 	return l, nil
+}
+
+func (l *DB) openPool(options pgconn.Options, size int) {
+	l.pool = l.group.Open(options, size)
+	l.pool.SetConnMaxLifetime(connectionLifetime)
+	l.Queries = db.New(errorMapper{newStatementCache(l.pool, l.group.Wait)})
 }
 
 func (l *DB) checkServer(ctx context.Context, options Options) error {

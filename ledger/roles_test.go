@@ -27,7 +27,7 @@ func loginAs(t testing.TB, d *pgdev.Database, role string) *ledger.DB {
 		}
 	}
 	db, err := ledger.Open(t.Context(), strings.Replace(d.DSN, "user=postgres", "user="+name, 1),
-		ledger.Options{AllowNoFsync: true})
+		ledger.Options{AllowNoFsync: true, Handover: true})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -43,7 +43,7 @@ func (l *DB) SessionEnd(ctx context.Context, id int64) error {
 func (l *DB) Claim(ctx context.Context, session int64, node string,
 	parts []stock.PartitionID) ([]owner.Claim, error) {
 	var claimed []owner.Claim
-	err := l.inTx(ctx, func(tx *db.Queries) error {
+	err := l.handover.inTx(ctx, func(tx *db.Queries) error {
 		locked, err := tx.PartLock(ctx, convertInts[int32](parts))
 		if err != nil {
 			return err
@@ -73,6 +73,6 @@ func (l *DB) ReleaseParts(ctx context.Context, session int64, parts []owner.Part
 			holds, remaining = append(holds, h.Hold), append(remaining, h.RemainingMs)
 		}
 	}
-	_, err := l.PartRelease(ctx, session, numbers, epochs, holds, remaining)
+	_, err := l.handover.PartRelease(ctx, session, numbers, epochs, holds, remaining)
 	return err
 }

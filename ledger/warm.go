@@ -11,28 +11,35 @@ import (
 )
 
 // warmConnections is the number of pooled connections that are kept warm. Batching lets a few serve most requests.
-const warmConnections = 4
+const warmConnections = 3
 
 // WarmPool opens a few pooled connections, and warms them one at a time. It writes nothing and locks no row.
 func (l *DB) WarmPool(ctx context.Context) error {
-	if err := l.group.Wait(ctx); err != nil {
-		return err
-	}
-	return translateError(l.warmer().Fill(ctx))
+	return l.eachWarmer(ctx, func(w *pgconn.Warmer) error { return w.Fill(ctx) })
 }
 
-// RefreshPool keeps the connections of WarmPool warm. Each call replaces at most one that will soon expire, and warms
-// at most one, so call it about once a second.
+// RefreshPool keeps the connections of WarmPool warm. In each pool, it replaces at most one that will soon expire, and
+// warms at most one, so call it about once a second.
 func (l *DB) RefreshPool(ctx context.Context) error {
-	if err := l.group.Wait(ctx); err != nil {
-		return err
-	}
-	return translateError(l.warmer().Refresh(ctx, time.Now()))
+	return l.eachWarmer(ctx, func(w *pgconn.Warmer) error { return w.Refresh(ctx, time.Now()) })
 }
 
-func (l *DB) warmer() *pgconn.Warmer {
-	return &pgconn.Warmer{Pool: l.pool, Connections: warmConnections, Lifetime: connectionLifetime, Warm: warmup.Pooled}
+func (l *DB) eachWarmer(ctx context.Context, f func(*pgconn.Warmer) error) error {
+	err := l.group.Wait(ctx)
+	if err == nil && l.handover != l {
+		err = f(&pgconn.Warmer{Pool: l.handover.pool, Connections: handoverConnections, Lifetime: connectionLifetime,
+			Warm: warmup.Handover})
+	}
+	if err == nil {
+		err = f(&pgconn.Warmer{Pool: l.pool, Connections: warmConnections, Reserve: 1, Lifetime: connectionLifetime,
+			Warm: warmup.Purchase})
+	}
+	return translateError(err)
 }
+
+// PacePool lets the pool grow by only one connection at a time, until ctx ends. After a reset it starts again from a
+// few. Otherwise each stall would open all connections at once, and their cold backends would prolong it.
+func (l *DB) PacePool(ctx context.Context) { l.limit.Pace(ctx, l.group, warmConnections) }
 
 // Warm makes Postgres compile and plan a part of ledger.flush, which the lane's first batches would otherwise wait for.
 // It writes nothing and locks no row. Call it until done is true; batches may be flushed in between. Like Flush, it

@@ -1,11 +1,16 @@
 package ledger_test
 
 import (
+	"context"
+	"errors"
 	"strings"
+	"sync"
 	"testing"
 
+	"ticketrush/internal/testkit"
 	"ticketrush/internal/testkit/ledgertest"
 	"ticketrush/ledger"
+	"ticketrush/stockd/owner"
 	"ticketrush/stockd/stock"
 )
 
@@ -72,4 +77,60 @@ func TestWarmingStartsTheStatementsOfAPurchase(t *testing.T) {
 		}
 		b.exec("GRANT INSERT ON ledger." + table + " TO ledger_stockd")
 	}
+}
+
+// occupy takes n connections from the pool until the test ends.
+func occupy(t *testing.T, db *ledger.DB, n int) {
+	t.Helper()
+	for range n {
+		conn, err := db.SQL().Conn(t.Context())
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(func() { conn.Close() })
+	}
+}
+
+func TestHandoverDoesNotWaitForThePool(t *testing.T) {
+	t.Parallel()
+	b := newBench(t, ledgertest.Database(t).DSN)
+	db, err := ledger.Open(t.Context(), b.dsn, ledger.Options{AllowNoFsync: true, Connections: 8, Handover: true})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer db.Close()
+	if size := db.SQL().Stats().MaxOpenConnections; size != 6 {
+		t.Fatalf("requests may use %d of 8 connections, want 6", size)
+	}
+	occupy(t, db, 6)
+	ctx, cancel := context.WithTimeout(t.Context(), testkit.Timeout)
+	defer cancel()
+	parts := []stock.PartitionID{testPart, areaPart}
+	released := db.ReleaseParts(ctx, b.session, []owner.PartRelease{{Part: testPart, Epoch: b.epoch[testPart]}})
+	claims, claimed := db.Claim(ctx, b.session, "n1", parts)
+	segments, loaded := db.Load(ctx, parts)
+	if err := errors.Join(released, claimed, loaded); err != nil || len(claims) != 2 || len(segments) != 2 {
+		t.Errorf("%d claims and %d segments, want 2 of each; error %v", len(claims), len(segments), err)
+	}
+}
+
+func TestPacedPoolGrowsByOneAndShrinksAtReset(t *testing.T) {
+	t.Parallel()
+	db := newBench(t, ledgertest.Database(t).DSN).db
+	ctx, cancel := context.WithCancel(t.Context())
+	var pacing sync.WaitGroup
+	defer pacing.Wait()
+	defer cancel()
+	pacing.Go(func() { db.PacePool(ctx) })
+	awaitSize := func(n int) {
+		t.Helper()
+		testkit.Until(t, "the pool's size", func() bool { return db.SQL().Stats().MaxOpenConnections == n })
+	}
+	awaitSize(4)
+	occupy(t, db, 4)
+	awaitSize(5)
+	occupy(t, db, 1)
+	awaitSize(6)
+	db.Connections().RequireConfirmation()
+	awaitSize(4)
 }

@@ -14,8 +14,10 @@ import (
 type Warmer struct {
 	// Pool must come from Group.Open.
 	Pool *sql.DB
-	// Connections is the number of connections to keep open and warm. At most half of the pool is used, but at least one.
+	// Connections is the number of connections to keep open and warm.
 	Connections int
+	// Reserve is the number of the pool's connections that the warmer leaves to other callers. It uses at least one.
+	Reserve int
 	// Lifetime is the pool's maximum connection lifetime. A connection is replaced at a random point between 50 and 90 %
 	// of it, so that connections that were opened together are not replaced together.
 	Lifetime time.Duration
@@ -65,8 +67,8 @@ func (w *Warmer) warmOne(ctx context.Context) (warmed bool, err error) {
 }
 
 // find returns the first of the connections that matches, or nil, and opens those that are missing. The pool hands out
-// only its most recently used connection, so find borrows one after the other. It stops once half of the pool is in
-// use, so that requests do not wait for the borrowed ones.
+// only its most recently used connection, so find borrows one after the other. It stops at the reserve, so that
+// requests do not wait for the borrowed ones.
 func (w *Warmer) find(ctx context.Context, matches func(*conn) bool) (*sql.Conn, error) {
 	var borrowed []*sql.Conn
 	defer func() {
@@ -75,7 +77,7 @@ func (w *Warmer) find(ctx context.Context, matches func(*conn) bool) (*sql.Conn,
 		}
 	}()
 	for range w.Connections {
-		if stats := w.Pool.Stats(); len(borrowed) > 0 && 2*stats.InUse >= stats.MaxOpenConnections {
+		if stats := w.Pool.Stats(); len(borrowed) > 0 && stats.InUse+w.Reserve >= stats.MaxOpenConnections {
 			break
 		}
 		c, err := w.Pool.Conn(ctx)

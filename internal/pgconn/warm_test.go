@@ -44,10 +44,11 @@ func TestWarmerReplacesOneConnectionAtATime(t *testing.T) {
 	wantEpoch(t, g, 1)
 }
 
-func TestWarmerLeavesHalfOfThePool(t *testing.T) {
+func TestWarmerLeavesTheReserve(t *testing.T) {
 	t.Parallel()
 	for size, want := range map[int]int{1: 1, 4: 2} {
 		w, warmed := newWarmer(t, NewGroup(), size)
+		w.Reserve = 2
 		if must(t, w.Fill(t.Context())); len(*warmed) != want {
 			t.Errorf("warmed %d of %d connections, want %d", len(*warmed), size, want)
 		}

@@ -67,6 +67,7 @@ func (n *Node) passBarrier() error {
 			return err
 		}
 	}
+	sent := time.Since(n.started)
 	last, err := n.checkOwnSession()
 	if err != nil {
 		return err
@@ -86,6 +87,8 @@ func (n *Node) passBarrier() error {
 	}
 	n.log.Info("the ledger was checked for lost commits", "server", serverName(last.conns.Server),
 		"halted", last.ledger.Halted)
+	// The check was a renewal too. After an outage, the core would otherwise wait for its next attempt.
+	n.post(owner.Renewed{Session: last.session.ID, Sent: sent, Alive: last.alive})
 	wakeUp(n.evidence.wake)
 	wakeUp(n.catalogWake)
 	return nil

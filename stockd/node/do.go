@@ -112,7 +112,9 @@ func (n *Node) route(ctx context.Context, part stock.PartitionID, until time.Tim
 		if time.Until(until) < retryBackoff {
 			return stock.Answer{}, &ErrMoving{RetryAfter: retryBackoff}
 		}
-		n.refreshOwners(ctx)
+		if pause == retryBackoffMax { // a handover is announced sooner, and reading all owners would slow it down
+			wakeUp(n.ownersStale)
+		}
 		n.routes.await(ctx, part, target.Epoch, min(pause, time.Until(until)))
 		switch {
 		case ctx.Err() != nil:

@@ -75,6 +75,22 @@ func (n *Node) loadSegments(e owner.LoadSegments) {
 	n.post(owner.Loaded{Parts: n.buildEngines(ctx, e.Parts, all), Added: true, No: e.No})
 }
 
+// emptyDelay is how long a stopping node keeps its empty partitions after it has released the others. They are the
+// majority, and moving them would take CPU time from the owners that are loading stock.
+const emptyDelay = 150 * time.Millisecond
+
+func (n *Node) startRelease(e owner.Release) {
+	if !e.Empty || !n.stopping.Load() || !n.hasStock() || len(n.routes.others()) == 0 {
+		n.goWithPermit(func() { n.release(e) })
+		return
+	}
+	n.tasks.Go(func() {
+		if sleep(n.ctx, emptyDelay) {
+			n.goWithPermit(func() { n.release(e) })
+		}
+	})
+}
+
 func (n *Node) release(e owner.Release) {
 	ctx, cancel := context.WithTimeout(n.ctx, 10*time.Second)
 	defer cancel()

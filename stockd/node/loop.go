@@ -114,7 +114,7 @@ func (n *Node) execute(effect owner.Effect) {
 	case owner.LoadSegments:
 		n.goWithPermit(func() { n.loadSegments(e) })
 	case owner.Release:
-		n.goWithPermit(func() { n.release(e) })
+		n.startRelease(e)
 	case owner.Serving:
 		n.setServing(e)
 	case owner.Nudge:

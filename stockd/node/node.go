@@ -74,7 +74,7 @@ type Node struct {
 	trusting     atomic.Bool   // whether the session has been confirmed for trustAfter, so that peers' Away flags apply
 	formatLevel  atomic.Int64  // of the ledger, as last read
 	membersStale chan struct{} // signals a change of trusting or formatLevel
-	ownersAt     atomic.Int64  // when the owners were last read, Unix ms
+	ownersStale  chan struct{} // requests a read of the owners
 
 	ctx     context.Context // cancelled when the node stops
 	cancel  context.CancelFunc
@@ -108,7 +108,7 @@ func New(cfg Config, log *slog.Logger, reg prometheus.Registerer) (*Node, error)
 	n := &Node{
 		cfg: cfg, log: log.With("node", cfg.NodeID), self: cfg.self(), core: core,
 		inbox: make(chan message, 1024), sessions: make(chan owner.Effect, 16), claims: make(chan struct{}, claimPermits),
-		stopped: make(chan struct{}), membersStale: make(chan struct{}, 1),
+		stopped: make(chan struct{}), membersStale: make(chan struct{}, 1), ownersStale: make(chan struct{}, 1),
 	}
 	if err := n.initMarks(); err != nil {
 		return nil, err
@@ -132,7 +132,8 @@ func New(cfg Config, log *slog.Logger, reg prometheus.Registerer) (*Node, error)
 // listeners between Open and Start to keep clients from waiting on a node that cannot respond yet. ctx applies only to
 // this call.
 func (n *Node) Open(ctx context.Context) (err error) {
-	options := ledger.Options{Connections: n.cfg.PostgresConnections, AllowNoFsync: n.cfg.AllowNoFsync}
+	options := ledger.Options{Connections: n.cfg.PostgresConnections, Handover: n.cfg.Warm,
+		AllowNoFsync: n.cfg.AllowNoFsync}
 	db, err := ledger.Open(ctx, n.cfg.Postgres, options)
 	if err != nil {
 		return fmt.Errorf("open the ledger: %w", err)
@@ -201,12 +202,12 @@ func (n *Node) Start(ctx context.Context) (err error) {
 	n.tasks.Go(n.followHealth)
 	n.tasks.Go(n.followCatalog)
 	n.tasks.Go(n.followReleases)
+	n.tasks.Go(n.followOwners)
 	n.tasks.Go(n.pushChanges)
 	n.tasks.Go(n.pushAnnouncements)
 	// a slow peer must not delay the next round
 	n.every(marksEvery, func() { n.tasks.Go(func() { n.sendMarks(time.Second) }) })
 	n.every(marksEvery, n.saveMarks)
-	n.every(ownersEvery, func() { n.readOwners(n.ctx) })
 	n.every(areaBalanceEvery, n.balanceAreas)
 	n.every(wideEvery, n.dropAbandonedHolds)
 	n.every(movesEvery, n.runDueMoves)

@@ -286,7 +286,6 @@ func (n *Node) Owner(part stock.PartitionID) (Owner, bool) { return n.routes.own
 
 // readOwners updates the routing table from the ledger. This corrects for announcements that were lost.
 func (n *Node) readOwners(ctx context.Context) {
-	n.ownersAt.Store(time.Now().UnixMilli())
 	rows, err := n.store.partitions.PartOwners(ctx)
 	if err != nil {
 		n.log.Debug("the owners could not be read", "error", err)
@@ -339,11 +338,15 @@ const (
 	ownersMinInterval = 250 * time.Millisecond
 )
 
-// refreshOwners calls readOwners unless it ran within ownersMinInterval.
-func (n *Node) refreshOwners(ctx context.Context) {
-	last := n.ownersAt.Load()
-	now := time.Now().UnixMilli()
-	if now-last >= ownersMinInterval.Milliseconds() && n.ownersAt.CompareAndSwap(last, now) {
-		n.readOwners(ctx)
+// followOwners reads the owners periodically and on request, until the node stops.
+func (n *Node) followOwners() {
+	for sleep(n.ctx, ownersMinInterval) {
+		select {
+		case <-n.ctx.Done():
+			return
+		case <-n.ownersStale:
+		case <-time.After(ownersEvery - ownersMinInterval):
+		}
+		n.readOwners(n.ctx)
 	}
 }

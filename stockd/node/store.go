@@ -32,6 +32,7 @@ type serverStore interface {
 	StoreEvidence(ctx context.Context, node string, seats []ledger.Evidence) (stored int64, err error)
 	WarmPool(ctx context.Context) error
 	RefreshPool(ctx context.Context) error
+	PacePool(ctx context.Context)
 	Close() error
 }
 

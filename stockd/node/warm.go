@@ -32,6 +32,7 @@ func (n *Node) startLanes() {
 		return
 	}
 	n.warming.Store(n.hasStock())
+	n.tasks.Go(func() { n.store.server.PacePool(n.ctx) })
 	n.tasks.Go(func() {
 		if cold.Wait(); n.warming.Load() {
 			n.warmPool(n.store.server.WarmPool)

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/lib/pq"
 
@@ -45,8 +46,8 @@ func TestNodeWarmsConnectionsAgainAfterReset(t *testing.T) {
 	n := g.start("n0", freeport.Addr())
 	g.settle(1)
 	before := flushBackends(t, n)
-	if open := n.Ledger().SQL().Stats().OpenConnections; len(before) < n.cfg.Lanes || open < 4 {
-		t.Fatalf("the ready node has %d warm lanes and %d pooled connections, want 2 and at least 4", len(before), open)
+	if open := n.Ledger().SQL().Stats().OpenConnections; len(before) < n.cfg.Lanes || open < 3 {
+		t.Fatalf("the ready node has %d warm lanes and %d pooled connections, want 2 and at least 3", len(before), open)
 	}
 	n.Ledger().Connections().Reset(errors.New("a test"))
 	testkit.Until(t, "new warm lanes", func() bool {
@@ -96,4 +97,16 @@ func TestReadinessWaitsForWarmingEvenIfItFails(t *testing.T) {
 	allow()
 	g.settle(1)
 	g.mustDo(m, newHold(e, 1, 1))
+}
+
+func TestNodeReplacesExpiredSessionWhenItReconnects(t *testing.T) {
+	t.Parallel()
+	// With this TTL, no periodic renewal falls within the test.
+	n := startGang(&gang{t: t, dsn: database(t), configure: func(c *Config) { c.SessionTTL = time.Hour }}, 1).nodes[0]
+	old := n.Status().Session
+	if _, err := n.Ledger().SQL().Exec("UPDATE ledger.sess SET expires_at = now() - interval '1 s'"); err != nil {
+		t.Fatal(err)
+	}
+	n.Ledger().Connections().Reset(errors.New("a test"))
+	testkit.Until(t, "a new session", func() bool { s := n.Status(); return s.Session != old && s.Balanced() })
 }

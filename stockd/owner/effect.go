@@ -83,6 +83,7 @@ type PartRelease struct {
 type Release struct {
 	Session int64
 	Parts   []PartRelease
+	Empty   bool // the partitions have neither stock nor a waiting room, so their release is not urgent
 }
 
 // Leg identifies a sub-hold of a multi-segment hold and the segment that contains it.

@@ -121,14 +121,14 @@ func (c *Core) releaseDrained() {
 			empty = append(empty, release)
 		}
 	}
-	for _, parts := range [][]PartRelease{stocked, rooms, empty} { // most urgent first
+	for i, parts := range [][]PartRelease{stocked, rooms, empty} { // most urgent first
 		for len(parts) > 0 {
 			n, lives := 0, 0
 			for n < min(len(parts), releaseChunk) && lives < releaseLives {
 				lives += len(parts[n].Lives)
 				n++
 			}
-			c.emit(Release{Session: c.session.id, Parts: parts[:n:n]})
+			c.emit(Release{Session: c.session.id, Parts: parts[:n:n], Empty: i == 2})
 			parts = parts[n:]
 		}
 	}

@@ -72,14 +72,17 @@ func Run(ctx context.Context, c config.Config, s config.Secrets, log *slog.Logge
 	defer stopPprof()
 	var unlockName func()
 	open := func(ctx context.Context) error {
+		begin := time.Now()
 		if err := n.Open(ctx); err != nil {
 			return err
 		}
+		read := time.Since(begin)
 		unlockName = lockName(ctx, s.DSN, c.Node)
 		if err := admitNode(ctx, n.Ledger(), c.Node, s, log); err != nil {
 			unlockName()
 			return errors.Join(err, n.Close())
 		}
+		log.Info("ledger opened", "catalog", read.Round(time.Millisecond), "took", time.Since(begin).Round(time.Millisecond))
 		return nil
 	}
 	if err := openLedger(ctx, open, time.Duration(c.PostgresWait), log); err != nil {

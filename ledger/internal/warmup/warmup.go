@@ -13,32 +13,48 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// Pooled runs the statements of a handover and a purchase with empty arguments, in a transaction that it rolls back.
-// It omits those that write postings, because they lock the business day even without arguments.
-func Pooled(ctx context.Context, conn *sql.Conn) error {
+// Handover runs the statements that release, claim and load partitions, with empty arguments.
+func Handover(ctx context.Context, conn *sql.Conn) error {
+	return rollBack(ctx, conn, func(q *db.Queries) []statement {
+		return []statement{
+			func() (any, error) { return q.PartRelease(ctx, 0, nil, nil, nil, nil) },
+			func() (any, error) { return q.PartLock(ctx, nil) },
+			func() (any, error) { return q.PartClaim(ctx, 0, nil, "") },
+			func() (any, error) { return q.SegmentsOfParts(ctx, nil) },
+			func() (any, error) { return q.SeatsOfSegments(ctx, nil, nil) },
+			func() (any, error) { return q.AreaAllocations(ctx, nil, nil) },
+			func() (any, error) { return q.HoldsOfSegments(ctx, nil, nil, nil) },
+			func() (any, error) { return q.LastUnits(ctx, nil, nil) },
+			func() (any, error) { return q.QuarantineOfEvents(ctx, nil) },
+		}
+	})
+}
+
+// Purchase runs the statements of a purchase with empty arguments. It omits those that write postings, because they
+// lock the business day even then.
+func Purchase(ctx context.Context, conn *sql.Conn) error {
+	return rollBack(ctx, conn, func(q *db.Queries) []statement {
+		return []statement{
+			func() (any, error) { return q.APIKeysFind(ctx, nil, nil) },
+			func() (any, error) { return q.OrdersRead(ctx, nil, nil) },
+			func() (any, error) { return nil, q.ContactsInsert(ctx, db.ContactsInsertParams{}) },
+			func() (any, error) { return q.PaymentsBeginTogether(ctx, []uuid.UUID{}, nil, nil, nil) },
+			func() (any, error) { return nil, q.PaymentsCreate(ctx, db.PaymentsCreateParams{}) },
+			func() (any, error) { return q.OrdersPaid(ctx, nil) },
+		}
+	})
+}
+
+type statement func() (any, error)
+
+// rollBack runs statements in a transaction that it does not commit.
+func rollBack(ctx context.Context, conn *sql.Conn, statements func(*db.Queries) []statement) error {
 	tx, err := conn.BeginTx(ctx, nil)
 	if err != nil {
 		return err
 	}
 	defer tx.Rollback()
-	q := db.New(tx)
-	for _, run := range []func() (any, error){
-		func() (any, error) { return q.PartRelease(ctx, 0, nil, nil, nil, nil) },
-		func() (any, error) { return q.PartLock(ctx, nil) },
-		func() (any, error) { return q.PartClaim(ctx, 0, nil, "") },
-		func() (any, error) { return q.SegmentsOfParts(ctx, nil) },
-		func() (any, error) { return q.SeatsOfSegments(ctx, nil, nil) },
-		func() (any, error) { return q.AreaAllocations(ctx, nil, nil) },
-		func() (any, error) { return q.HoldsOfSegments(ctx, nil, nil, nil) },
-		func() (any, error) { return q.LastUnits(ctx, nil, nil) },
-		func() (any, error) { return q.QuarantineOfEvents(ctx, nil) },
-		func() (any, error) { return q.APIKeysFind(ctx, nil, nil) },
-		func() (any, error) { return q.OrdersRead(ctx, nil, nil) },
-		func() (any, error) { return nil, q.ContactsInsert(ctx, db.ContactsInsertParams{}) },
-		func() (any, error) { return q.PaymentsBeginTogether(ctx, []uuid.UUID{}, nil, nil, nil) },
-		func() (any, error) { return nil, q.PaymentsCreate(ctx, db.PaymentsCreateParams{}) },
-		func() (any, error) { return q.OrdersPaid(ctx, nil) },
-	} {
+	for _, run := range statements(db.New(tx)) {
 		if _, err := run(); err != nil {
 			return err
 		}
