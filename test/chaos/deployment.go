@@ -58,8 +58,9 @@ type deployment struct {
 }
 
 // settings overrides the nodes' defaults. Nodes rebalance sooner, so that a node's join completes within a run, and
-// they wait less long for a payment whose webhook is lost.
-var settings = map[string]string{"balance_after": `"1s"`, "move_cooldown": `"1s"`, "hot_stay": `"1s"`,
+// they wait less long for a payment whose webhook is lost. balance_after must leave a joining node the time to claim
+// its empty partitions first, as the default does: that claim would delay those with stock.
+var settings = map[string]string{"balance_after": `"3s"`, "move_cooldown": `"1s"`, "hot_stay": `"1s"`,
 	"payment_deadline": strconv.Quote(paymentDeadline.String())}
 
 // paymentDeadline is how long a payment attempt may take before its order expires.

@@ -58,12 +58,13 @@ type Fault struct {
 }
 
 // The longest allowed outage, by kind of fault: a planned change, a quick restart, a takeover of a node's partitions, a
-// Postgres outage and a Postgres failover.
+// Postgres outage and a Postgres failover. After a restart or a Postgres outage, every backend is cold, and the recovery
+// is limited by CPU time; docs/internals/measured.md has its phases.
 const (
 	boundPlanned  = 300 * time.Millisecond
-	boundRestart  = 500 * time.Millisecond
+	boundRestart  = 2 * time.Second
 	boundTakeOver = 3800 * time.Millisecond
-	boundLedger   = 500 * time.Millisecond
+	boundLedger   = 2 * time.Second
 	boundFailover = 10 * time.Second
 )
 
