@@ -58,8 +58,8 @@ type Fault struct {
 }
 
 // The longest allowed outage, by kind of fault: a planned change, a quick restart, a takeover of a node's partitions, a
-// Postgres outage and a Postgres failover. After a restart or a Postgres outage, every backend is cold, and the recovery
-// is limited by CPU time; docs/internals/measured.md has its phases.
+// Postgres outage and a Postgres failover. After a restart or a Postgres outage, every backend is cold, and the
+// recovery is limited by CPU time; docs/internals/measured.md has its phases.
 const (
 	boundPlanned  = 300 * time.Millisecond
 	boundRestart  = 2 * time.Second
