@@ -7,6 +7,7 @@ cd "$(dirname "$0")/.."
 
 read -ra packages <<<"${PKG:-./...}"
 flags=(-json -vet=off) # `make check` runs go vet
+[ -z "${CI:-}" ] || flags+=(-count=1) # all clones share the cache of test results
 [ -z "${TAGS:-}${TIER:-}" ] || flags+=(-tags "${BUILD_TAGS:-},${TAGS:-},${TIER:-}")
 
 if [ -n "${TIER:-}" ]; then

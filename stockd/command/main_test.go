@@ -9,6 +9,7 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"testing/synctest"
 
 	"ticketrush/internal/testkit/ledgertest"
 	"ticketrush/pass"
@@ -154,7 +155,6 @@ func TestErrorsNameCauseAndRemedy(t *testing.T) {
 			write(t, "key", "trk_x\n")}, 3, []string{"127.0.0.1:1", "--url"}},
 		"event not JSON": {[]string{"event", "create", write(t, "event.json", "{"), "--api-key-file",
 			write(t, "key", "trk_x\n")}, 2, []string{"event.json", "JSON"}},
-		"rush, no server": {[]string{"rush", "--url", "http://127.0.0.1:1"}, 3, []string{"127.0.0.1:1", "--url"}},
 		"rush misconfigured": {[]string{"rush", "--fans", "0", "--late", "7", "--url", "here"}, 2,
 			[]string{"--url", "--late"}},
 		"bad parties": {[]string{"rush", "--parties", "some"}, 2, []string{"--parties"}},
@@ -178,6 +178,13 @@ func TestErrorsNameCauseAndRemedy(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestRushWithoutServerNamesURL(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) { // the command retries for 20 seconds
+		expectOutput(t, failure.Missing, []string{"rush", "--url", "http://127.0.0.1:1"}, "127.0.0.1:1", "--url")
+	})
 }
 
 func TestPortInUseErrorNamesSetting(t *testing.T) {

@@ -24,7 +24,6 @@ import (
 	"ticketrush/test/freeport"
 )
 
-
 // recoverySite is a ledger that can lose commits, with two nodes that sell through a fake Stripe.
 type recoverySite struct {
 	*manual
