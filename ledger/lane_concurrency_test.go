@@ -1,13 +1,16 @@
 package ledger_test
 
 import (
+	"context"
 	"errors"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/google/uuid"
 
 	"ticketrush/ledger"
+	"ticketrush/stockd/owner"
 	"ticketrush/stockd/stock"
 )
 
@@ -77,4 +80,72 @@ func TestLimitsAcrossConcurrentLanes(t *testing.T) {
 		t.Errorf("the buyers have %d in all: they could not use their limits", n)
 	}
 	b.wantClean()
+}
+
+// waitBlocked returns once the given number of connections are waiting for a lock.
+func (b *bench) waitBlocked(connections int) {
+	b.t.Helper()
+	ctx, cancel := context.WithTimeout(b.t.Context(), 20*time.Second)
+	defer cancel()
+	for {
+		var n int
+		if err := b.db.SQL().QueryRowContext(ctx,
+			`SELECT count(*) FROM pg_stat_activity WHERE datname = current_database() AND wait_event_type = 'Lock'`).Scan(
+			&n); err != nil {
+			b.t.Fatal(err)
+		}
+		if n >= connections {
+			return
+		}
+	}
+}
+
+// race holds units for all buyers in its own order, and occasionally releases them.
+func (b *bench) race(lane *ledger.Lane, part stock.PartitionID, buyers []uuid.UUID, limit int32, rounds int) {
+	segment := stock.SegmentNo(10 + part)
+	unit := int32(0)
+	live := map[uuid.UUID]stock.Op{}
+	for round := range rounds {
+		var ops []stock.Op
+		for i := range buyers {
+			buyer := buyers[(i+int(part)+round)%len(buyers)]
+			id := uuid.New()
+			h := stock.Op{Kind: hold, Event: b.event, Segment: segment, Area: true, Hold: id, Generation: 1, Quantity: 2,
+				Deadline: b.now.Add(time.Minute).UnixMilli(), MaxExpires: b.now.Add(time.Minute).UnixMilli(),
+				Quotas: []stock.Quota{{Dimension: 1, Key: buyer, Limit: limit}, {Dimension: 2, Key: buyer, Limit: limit + 3}}}
+			for range 2 {
+				unit++
+				h.Moves = append(h.Moves, stock.SeatTransition{Seat: stock.NewSeatID(segment, unit), Ver: 1, From: available,
+					To: held})
+			}
+			ops = append(ops, h)
+		}
+		if round%3 == 2 {
+			for id, h := range live {
+				r := h
+				r.Kind, r.Moves = release, nil
+				for _, m := range h.Moves {
+					r.Moves = append(r.Moves, stock.SeatTransition{Seat: m.Seat, Ver: 2, From: held, To: available})
+				}
+				ops = append(ops, r)
+				delete(live, id)
+				break
+			}
+		}
+		f := &owner.Batch{ID: uuid.New(), Session: b.session, Now: b.now.UnixMilli(),
+			Works: []owner.Work{{Part: 200 + part, Epoch: 1, Seq: int64(round) + 1, Ops: pointers(ops)}}}
+		results, err := lane.Flush(f)
+		if err != nil || results[0].Fenced {
+			b.t.Errorf("partition %d round %d: %+v, %v", part, round, results, err)
+			return
+		}
+		for i, op := range ops {
+			switch outcome := results[0].Outcomes[i]; {
+			case outcome == applied && op.Kind == hold:
+				live[op.Hold] = op
+			case outcome != applied && (op.Kind != hold || outcome < stock.OutcomeLimit(1, 0)):
+				b.t.Errorf("partition %d round %d: operation %d gives %d", part, round, i, outcome)
+			}
+		}
+	}
 }
