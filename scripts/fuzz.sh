@@ -1,8 +1,9 @@
 #!/usr/bin/env bash
-# Runs every fuzz target of the module for FUZZTIME, one after another: a line for each, and a summary. It goes on after a finding, and exits with 1 when there was one.
-# An input that breaks something is kept by Go in testdata/fuzz of the package: commit it with the fix, `go test` tries it from then on.
-# With GUIDED=no the binaries are those of `go test`, which saves building everything a second time, and mutation is not led by what the code does with an input.
-# Arguments: the targets, by name; none for all.
+# Runs every fuzz target of the module for FUZZTIME, one after another. It continues after a failure, lists all failures
+# at the end, and then exits with 1. Arguments select targets by name.
+#
+# Go saves a failing input in the package's testdata/fuzz. Commit it with the fix, and `go test` will replay it.
+# GUIDED=no reuses the build of `go test` instead of an instrumented one, so coverage does not guide the mutations.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
@@ -16,7 +17,13 @@ trap 'rm -rf "$folder"' EXIT
 corpus=$("$GO" env GOCACHE)/fuzz module=$("$GO" list -m)
 inputs=0 ran=0 execs= failed=()
 declare -A wanted
-for name in "$@"; do wanted[$name]=1; done
+# all_targets has a line "PACKAGE TARGET" for each fuzz target.
+all_targets=$(grep -rHoE --include='*_test.go' --exclude-dir='.*' --exclude-dir=bin '^func Fuzz\w*' -- * |
+	sed -E 's|/[^/]*:func | |' | LC_ALL=C sort)
+for name in "$@"; do
+	grep -q " $name\$" <<<"$all_targets" || { echo "there is no fuzz target $name" >&2; exit 2; }
+	wanted[$name]=1
+done
 
 # fuzz runs one target of the prebuilt test binary in its package's directory, for the given duration.
 fuzz() {
@@ -49,18 +56,16 @@ run() {
 	cat "$folder/out"
 }
 
-while IFS=: read -r package targets; do
-	built=no
-	for target in $targets; do
-		[ $# = 0 ] || [ -n "${wanted[$target]:-}" ] || continue
-		if [ $built = no ]; then
-			"$GO" test -c "${guide[@]}" -o "$folder/test" "./$package"
-			built=yes
-		fi
-		run "$package" "$target"
-	done
-done < <(grep -rHoE --include='*_test.go' --exclude-dir='.*' '^func Fuzz[A-Za-z0-9_]*' -- * |
-	sed -E 's|^(.*)/[^/]*:func (Fuzz.*)$|\1 \2|' | sort | awk '{ all[$1] = all[$1] " " $2 } END { for (p in all) print p ":" all[p] }' | sort)
+compiled=
+while read -r -u 3 package target; do
+	[ $# = 0 ] || [ -n "${wanted[$target]:-}" ] || continue
+	if [ "$package" != "$compiled" ]; then
+		compiled=$package
+		rm -f "$folder/test"
+		"$GO" test -c -vet=off "${guide[@]}" -o "$folder/test" "./$package" || failed+=("$package does not compile")
+	fi
+	[ ! -e "$folder/test" ] || run "$package" "$target"
+done 3<<<"$all_targets"
 
 echo "$ran fuzz targets, $FUZZTIME each, $inputs inputs, ${#failed[@]} failed"
 for f in "${failed[@]}"; do echo "  failed: $f"; done
