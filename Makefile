@@ -114,20 +114,14 @@ race-core: postgres ## Run the concurrent packages and a few cluster tests under
 check: ## Check formatting, lint, API compatibility, generated code, the Caddyfile, OpenAPI and links.
 	scripts/check.sh
 
-bench: postgres build ## Compare whole purchases and holds with other designs, then run the benchmarks; BENCH_FLAGS="-rounds 1" is quicker.
-	$(GO) build -o bin/bench ./test/bench/cmd
-	bin/bench -purchases 2500 -rounds 5 -connections 64,256 $(BENCH_FLAGS)
-	redis=$$(scripts/need-redis.sh) && bin/bench -redis-server "$$redis" $(BENCH_FLAGS)
-	bin/bench -feed $(BENCH_FLAGS)
-	bin/bench -mails 10000
-	bin/bench -growth
-	scripts/bench.sh
+bench: postgres nginx build ## Run all benchmarks, and list the missed bounds; BENCH="holds ledger" selects, BENCH_FLAGS="-rounds 1" is quicker.
+	GO="$(GO)" BENCH_FLAGS="$(BENCH_FLAGS)" scripts/bench.sh $(BENCH)
 
 freeze-schema: postgres ## Release the current schema: freeze its migrations, and save a sample ledger for migration tests.
 	scripts/freeze-schema.sh
 
-load: postgres ## Run the overload tests and print their measurements.
-	$(GO) test -tags $(BUILD_TAGS),load -run TestLoad -v -count=1 -timeout 30m ./stockd/api
+load: postgres ## Run the overload tests, print their measurements, and list the missed bounds.
+	GO="$(GO)" scripts/bench.sh load
 
 SEEDS ?= 10000
 PEOPLE ?= 1000000

@@ -67,6 +67,7 @@ var allowed = map[string][]string{
 	"charts/arena":          {"stockd/chart"},
 	"internal/admission":    {"internal/ticketdays", "ledger/db", "stockd/stock"},
 	"internal/placement":    {"stockd/returns", "stockd/stock"},
+	"internal/bound":        {},
 	"internal/cors":         {},
 	"internal/jsonscan":     {},
 	"internal/witness":      {},
@@ -216,7 +217,7 @@ var allowed = map[string][]string{
 	"stockd/serve":       {"*"},
 	"stockd":             {"stockd/command"},
 	"stockd/command":     {"*"},
-	"test/bench":         {"client/shop", "ledger/pgdev", "stockd/demo"},
+	"test/bench":         {"client/shop", "internal/bound", "ledger/pgdev", "stockd/demo"},
 	"test/freeport":      {},
 	"test/install":       {},
 	"test/containers":    {},
@@ -224,7 +225,7 @@ var allowed = map[string][]string{
 
 	"internal/ticketdays": {},
 
-	"test/bench/cmd":  {"test/bench"},
+	"test/bench/cmd":  {"test/bench", "internal/bound"},
 	"scripts/summary": {},
 	"scripts/notices": {"stockd/ticket/paper/pdf"},
 	"test/packaging":  {},

@@ -17,12 +17,11 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"ticketrush/internal/bound"
 	"ticketrush/test/freeport"
 )
 
 const (
-	// arrivalsBound is the minimum ratio of the edge's arrivals per second to those of plain Caddy.
-	arrivalsBound = 0.6
 	// arrivalWorkers is the number of concurrent visitors.
 	arrivalWorkers = 16
 	// arrivalsPerTurn is the number of arrivals at one server before the other has its turn.
@@ -143,15 +142,17 @@ func (s *tlsServer) cpuTime() (sum time.Duration) {
 	return sum
 }
 
-// startMeter returns a function that reports the server's CPU time and bytes per operation since this call.
-func (s *tlsServer) startMeter(b *testing.B, prefix string) (report func(operations int)) {
+// startMeter returns a function that reports the server's CPU time and bytes per operation since this call, and
+// returns the bytes sent per operation.
+func (s *tlsServer) startMeter(b *testing.B, prefix string) (report func(operations int) float64) {
 	cpu, sent, received := s.cpuTime(), s.sent.Load(), s.received.Load()
-	return func(operations int) {
+	return func(operations int) float64 {
 		n := float64(operations)
 		b.ReportMetric(0, "ns/op") // an iteration has many operations
 		b.ReportMetric(float64((s.cpuTime()-cpu).Microseconds())/n, prefix+"cpu-µs")
 		b.ReportMetric(float64(s.sent.Load()-sent)/n, prefix+"sent-B")
 		b.ReportMetric(float64(s.received.Load()-received)/n, prefix+"received-B")
+		return float64(s.sent.Load()-sent) / n
 	}
 }
 
@@ -177,15 +178,24 @@ func (s *tlsServer) openConnections(n int, visit func(*browserConn) error) []*br
 // BenchmarkArrivals measures whole first visits over TLS. Each server is a process, so its CPU time excludes the
 // client's. All figures are per arrival or per poll, and bytes include TLS but not TCP.
 func BenchmarkArrivals(b *testing.B) {
-	b.Run("direct", benchmarkDirectArrivals)
-	b.Run("cdn", benchmarkArrivalsBehindCDN)
+	// The bounds are checked here, because Go omits the figures of a failed benchmark, and operators size edges by them.
+	var ratio, direct, cdn float64
+	b.Run("direct", func(b *testing.B) { ratio, direct = benchmarkDirectArrivals(b) })
+	b.Run("cdn", func(b *testing.B) { cdn = benchmarkArrivalsBehindCDN(b) })
 	b.Run("poll", benchmarkPolls)
+	if direct > 0 { // unless -bench selected another part
+		bound.AtLeast(b, "arrivals a second over plain Caddy", ratio, 0.6)
+		bound.AtMost(b, "bytes sent for an arrival", direct, 26_000)
+	}
+	if cdn > 0 {
+		bound.AtMost(b, "bytes sent for an arrival behind a CDN", cdn, 9500)
+	}
 }
 
 // benchmarkDirectArrivals opens a connection for each visitor. The edge alternates with a plain Caddy that serves one
-// response per connection, of the size of the compressed waiting page. `of-bare` is the median ratio of their arrivals
-// per second, and `of-bound` should be at least 1.
-func benchmarkDirectArrivals(b *testing.B) {
+// response per connection, of the size of the compressed waiting page. It returns the median ratio of their arrivals
+// per second, and the bytes that the edge sends per arrival.
+func benchmarkDirectArrivals(b *testing.B) (ratio, sent float64) {
 	ours := startFullRoom(b)
 	size, files := ours.inspectPage()
 	bare := startTLSServer(b, fmt.Sprintf("header Content-Type text/html\nrespond %s 202", strings.Repeat("x", size)))
@@ -202,17 +212,18 @@ func benchmarkDirectArrivals(b *testing.B) {
 			oursRates, bareRates, ratios = append(oursRates, o), append(bareRates, p), append(ratios, o/p)
 		}
 	}
-	reportOurs(len(ratios) * arrivalsPerTurn)
+	sent = reportOurs(len(ratios) * arrivalsPerTurn)
 	reportBare(len(ratios) * arrivalsPerTurn)
 	b.ReportMetric(float64(len(files)+2), "requests")
-	b.ReportMetric(median(oursRates), "arrivals/s")
-	b.ReportMetric(median(bareRates), "bare-arrivals/s")
-	b.ReportMetric(median(ratios), "of-bare")
-	b.ReportMetric(median(ratios)/arrivalsBound, "of-bound")
+	b.ReportMetric(bound.Median(oursRates), "arrivals/s")
+	b.ReportMetric(bound.Median(bareRates), "bare-arrivals/s")
+	b.ReportMetric(bound.Median(ratios), "of-bare")
+	return bound.Median(ratios), sent
 }
 
-// benchmarkArrivalsBehindCDN sends only the requests that a CDN cannot cache, over connections that stay open.
-func benchmarkArrivalsBehindCDN(b *testing.B) {
+// benchmarkArrivalsBehindCDN sends only the requests that a CDN cannot cache, over connections that stay open. It
+// returns the bytes that the edge sends per arrival.
+func benchmarkArrivalsBehindCDN(b *testing.B) (sent float64) {
 	s := startFullRoom(b)
 	forward := func(c *browserConn) error {
 		clear(c.cookies)
@@ -227,7 +238,7 @@ func benchmarkArrivalsBehindCDN(b *testing.B) {
 	for ; b.Loop(); n += len(conns) {
 		s.run(len(conns), func(i int) error { return forward(conns[i]) })
 	}
-	report(n)
+	return report(n)
 }
 
 // benchmarkPolls keeps the connections of many visitors open, and polls on each in turn. `resident-B` is the growth of

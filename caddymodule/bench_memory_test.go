@@ -7,6 +7,8 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+
+	"ticketrush/internal/bound"
 )
 
 const (
@@ -14,11 +16,10 @@ const (
 	memoryMaxMiB = 32
 )
 
-// BenchmarkMemoryOfJoins reports how much resident memory grows when a million new visitors join. `of-bound` is the
-// growth divided by 32 MiB, and should be at most 1. Two warm-up rounds fill the pools and caches first.
+// BenchmarkMemoryOfJoins reports how much resident memory grows when a million new visitors join. Two warm-up rounds
+// fill the pools and caches first.
 func BenchmarkMemoryOfJoins(b *testing.B) {
-	list := startBenchCases(b)
-	r := list[len(list)-1]
+	r := findCase(startBenchCases(b), "join")
 	c := newChain(b, r.edge, &r)
 	for range 2 {
 		c.run()
@@ -33,7 +34,7 @@ func BenchmarkMemoryOfJoins(b *testing.B) {
 	waitForJoins(b, r.edge, joinedBefore+joinsAtAll)
 	b.ReportMetric(before, "before-MiB")
 	b.ReportMetric(grown, "grown-MiB")
-	b.ReportMetric(grown/memoryMaxMiB, "of-bound")
+	bound.AtMost(b, "MiB of memory for a million joins", grown, memoryMaxMiB)
 }
 
 // waitForJoins waits until the room has counted at least the given number of places, and returns the count.

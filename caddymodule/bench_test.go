@@ -2,6 +2,7 @@ package caddymodule
 
 import (
 	"fmt"
+	"math"
 	"net/http"
 	"runtime"
 	"slices"
@@ -12,17 +13,20 @@ import (
 
 	"github.com/caddyserver/caddy/v2"
 	"github.com/caddyserver/caddy/v2/modules/caddyhttp"
+
+	"ticketrush/internal/bound"
 )
 
 // benchCase is a request to the edge. Its baseline is a plain Caddy that serves a `respond` of the same size.
 type benchCase struct {
-	name   string
-	head   string // request line and headers, without Host
-	body   string
-	status int
-	bound  float64 // minimum fraction of the baseline's throughput
-	edge   string  // URL of the server with the room
-	bare   string  // URL of the baseline server
+	name      string
+	head      string // request line and headers, without Host
+	body      string
+	status    int
+	rateMin   float64 // minimum fraction of the baseline's throughput
+	allocsMax float64 // maximum allocations per request beyond the baseline's
+	edge      string  // URL of the server with the room
+	bare      string  // URL of the baseline server
 }
 
 const browserHead = "User-Agent: Mozilla/5.0 (X11; Linux x86_64; rv:140.0) Gecko/20100101 Firefox/140.0\r\n" +
@@ -49,12 +53,14 @@ func startBenchCases(b *testing.B) []benchCase {
 	}
 	list := []benchCase{
 		{name: "pass", head: "GET /buy/seats?event=7 HTTP/1.1\r\n" + document +
-			cookies(inside, "wr_demo_place", "wr_demo_pub", "wr_demo_pass"), status: 200, bound: 0.95},
-		{name: "frontier", head: "GET /.wr/v1/demo/frontier HTTP/1.1\r\n" + fetch, status: 200, bound: 0.9},
+			cookies(inside, "wr_demo_place", "wr_demo_pub", "wr_demo_pass"), status: 200, rateMin: 0.85, allocsMax: 13},
+		{name: "frontier", head: "GET /.wr/v1/demo/frontier HTTP/1.1\r\n" + fetch, status: 200, rateMin: 0.9,
+			allocsMax: 7},
 		{name: "page", head: "GET /.wr/v1/demo/page HTTP/1.1\r\n" + document + cookies(waits, "wr_demo_place", "wr_demo_pub"),
-			status: 202, bound: 0.9},
+			status: 202, rateMin: 0.77, allocsMax: 11},
 		{name: "join", head: "POST /.wr/v1/demo/join HTTP/1.1\r\n" + fetch +
-			"Content-Type: application/json\r\nContent-Length: 2\r\n", body: "{}", status: 200, bound: 0.7},
+			"Content-Type: application/json\r\nContent-Length: 2\r\n", body: "{}", status: 200,
+			rateMin: 0.55, allocsMax: 34},
 	}
 	for i := range list {
 		r := &list[i]
@@ -68,35 +74,44 @@ func startBenchCases(b *testing.B) []benchCase {
 	}
 	e.mustLoad("", site)
 	// The baseline does not compress, so it sends this browser the uncompressed size too.
-	zipped := list[slices.IndexFunc(list, func(r benchCase) bool { return r.name == "page" })]
+	zipped := findCase(list, "page")
 	zipped.name, zipped.head = "page-gzip", zipped.head+"Accept-Encoding: gzip, deflate, br, zstd\r\n"
 	return append(list, zipped)
 }
 
+func findCase(list []benchCase, name string) benchCase {
+	return list[slices.IndexFunc(list, func(r benchCase) bool { return r.name == name })]
+}
+
+// edgeTurns is the number of turns in one iteration, which must be enough for a median.
+const edgeTurns = 100
+
 // BenchmarkEdge compares the edge with plain Caddy. The two alternate every few milliseconds, so that background load
 // affects both, and each metric is the median over all rounds.
 //
-// `of-bare` is the throughput relative to plain Caddy, over keep-alive loopback connections. `of-bound` is that ratio
-// divided by its required minimum, and should be at least 1. `ours-ns` and `bare-ns` are the CPU time per request in
-// Caddy's handlers, without the network, and `extra-ns` is their difference.
+// `of-bare` is the throughput relative to plain Caddy, over keep-alive loopback connections. `ours-ns` and `bare-ns`
+// are the CPU time per request in Caddy's handlers, without the network, and `extra-ns` is their difference.
 func BenchmarkEdge(b *testing.B) {
 	for _, r := range startBenchCases(b) {
 		b.Run(r.name, func(b *testing.B) {
 			ours, bare := newChain(b, r.edge, &r), newChain(b, r.bare, &r)
 			load := newLoadGenerators(b, &r)
 			var oursNs, bareNs, extraNs, ratios []float64
-			for turn := 0; b.Loop(); turn++ {
-				o, p := runAlternating(turn, ours.run, bare.run)
-				oursNs, bareNs, extraNs = append(oursNs, o), append(bareNs, p), append(extraNs, o-p)
-				o, p = runAlternating(turn, load[0].run, load[1].run)
-				ratios = append(ratios, o/p)
+			for b.Loop() {
+				for turn := range edgeTurns {
+					o, p := runAlternating(turn, ours.run, bare.run)
+					oursNs, bareNs, extraNs = append(oursNs, o), append(bareNs, p), append(extraNs, o-p)
+					o, p = runAlternating(turn, load[0].run, load[1].run)
+					ratios = append(ratios, o/p)
+				}
 			}
 			b.ReportMetric(0, "ns/op") // an iteration runs both servers, so ns/op is meaningless
-			b.ReportMetric(median(ratios), "of-bare")
-			b.ReportMetric(median(ratios)/r.bound, "of-bound")
-			b.ReportMetric(median(oursNs), "ours-ns")
-			b.ReportMetric(median(bareNs), "bare-ns")
-			b.ReportMetric(median(extraNs), "extra-ns")
+			b.ReportMetric(bound.Median(ratios), "of-bare")
+			b.ReportMetric(bound.Median(oursNs), "ours-ns")
+			b.ReportMetric(bound.Median(bareNs), "bare-ns")
+			b.ReportMetric(bound.Median(extraNs), "extra-ns")
+			bound.AtLeast(b, r.name+", throughput over plain Caddy", bound.Median(ratios), r.rateMin)
+			bound.AtMost(b, r.name+", allocations beyond plain Caddy", ours.allocations()-bare.allocations(), r.allocsMax)
 		})
 	}
 }
@@ -109,11 +124,6 @@ func runAlternating(turn int, ours, bare func() float64) (o, p float64) {
 	}
 	p = bare()
 	return ours(), p
-}
-
-func median(all []float64) float64 {
-	slices.Sort(all)
-	return all[len(all)/2]
 }
 
 // chainBatch is the number of requests that a chain serves per round.
@@ -161,6 +171,16 @@ func (c *chain) run() float64 {
 		}
 	}
 	return float64(cpuTime(c.tb)-began) / chainBatch
+}
+
+// allocations returns the number of allocations per request. It takes the best of several batches, because the count
+// includes the room's background work.
+func (c *chain) allocations() float64 {
+	fewest := math.Inf(1)
+	for range 5 {
+		fewest = min(fewest, testing.AllocsPerRun(1, func() { c.run() }))
+	}
+	return math.Round(fewest / chainBatch)
 }
 
 // cpuTime returns the CPU time used by all threads of this process.

@@ -9,6 +9,7 @@ import (
 	"github.com/google/uuid"
 	"github.com/lib/pq"
 
+	"ticketrush/internal/bound"
 	"ticketrush/internal/testkit/ledgertest"
 	"ticketrush/stockd/stock"
 )
@@ -17,20 +18,30 @@ import (
 // unit, holds of two seats, and purchases of two seats. A flush of purchases has a hold, an order, a pin and a sale
 // for each.
 func BenchmarkSaleFlush(b *testing.B) {
+	for b.Loop() {
+		measureSale(b)
+	}
+	b.ReportMetric(0, "ns/op")
+}
+
+// measureSale runs a fixed number of flushes on a new ledger, because their WAL depends on the size of the indexes.
+func measureSale(b *testing.B) {
 	l := &saleLoad{bench: newBench(b, ledgertest.StartServer(b).DSN("postgres")), scope: uuid.New(), seats: testSeats}
 	l.exec(`UPDATE ledger.segments SET opened = 10000000, capacity = 10000000`)
 	for _, load := range []struct {
-		name  string
-		sizes []int
-		next  func(size int) []stock.Op
+		name   string
+		size   int
+		next   func(size int) []stock.Op
+		walMax float64 // bytes for each item
 	}{
-		{"units", []int{1, 24}, l.unitHolds},
-		{"seats", []int{1, 24}, l.seatHolds},
-		{"purchases", []int{1, 8}, l.purchases},
+		{"units", 1, l.unitHolds, 2000}, {"units", 24, l.unitHolds, 1200},
+		{"seats", 1, l.seatHolds, 2800}, {"seats", 24, l.seatHolds, 1900},
+		{"purchases", 1, l.purchases, 9200}, {"purchases", 8, l.purchases, 8400},
 	} {
-		for _, size := range load.sizes {
-			b.Run(fmt.Sprintf("%s=%d", load.name, size), func(b *testing.B) { l.measure(b, size, load.next) })
-		}
+		name := fmt.Sprintf("%s=%d", load.name, load.size)
+		p50, wal := l.measure(b, load.size, load.next)
+		b.ReportMetric(p50, name+"-p50-ms")
+		bound.AtMost(b, "a flush of "+name+", bytes of WAL for each", wal, load.walMax)
 	}
 }
 
@@ -43,11 +54,12 @@ type saleLoad struct {
 	buyers       [3][]stock.Op // the holds of the purchases that await their order, pin and sale
 }
 
-func (l *saleLoad) measure(b *testing.B, size int, next func(int) []stock.Op) {
+// measure returns the median milliseconds of 400 flushes, and the bytes of WAL for each of their items.
+func (l *saleLoad) measure(b *testing.B, size int, next func(int) []stock.Op) (p50, walEach float64) {
 	const position = `SELECT (pg_current_wal_insert_lsn() - '0/0')::bigint`
 	var times []time.Duration
 	wal := 0
-	for b.Loop() {
+	for range 400 {
 		f := l.batch(next(size)...)
 		wal -= l.queryInt(position)
 		start := time.Now()
@@ -59,9 +71,7 @@ func (l *saleLoad) measure(b *testing.B, size int, next func(int) []stock.Op) {
 		}
 	}
 	slices.Sort(times)
-	b.ReportMetric(0, "ns/op")
-	b.ReportMetric(millis(times, 50), "p50-ms")
-	b.ReportMetric(float64(wal/len(times)/size), "WAL-B/item")
+	return millis(times, 50), float64(wal / len(times) / size)
 }
 
 func (l *saleLoad) keyedHold(seats ...stock.SeatID) stock.Op {

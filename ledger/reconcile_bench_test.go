@@ -14,6 +14,7 @@ import (
 
 	"github.com/google/uuid"
 
+	"ticketrush/internal/bound"
 	"ticketrush/internal/testkit"
 	"ticketrush/ledger"
 	"ticketrush/ledger/pgdev"
@@ -23,18 +24,10 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// Time and memory bounds for reconciling a million movements.
-const (
-	reconcileBound = 5 * time.Second
-	memoryBound    = 200 << 20
-)
-
-// BenchmarkReconcile runs all checks on a ledger of a million movements. The setup, which takes minutes and is not
-// timed, holds, releases, holds again and sells 100,000 pairs of seats in 150,000 batches. The benchmark reports ratios
-// to the bounds. Memory is the peak of this process and of Postgres without its shared buffers. BENCH_MOVEMENTS sets
-// the size.
-//
-//	go test ./ledger -run '^$' -bench Reconcile -benchtime 3x -timeout 30m
+// BenchmarkReconcile runs all checks on a ledger of a million movements, in turns with a plain read of all its rows.
+// The setup, which takes minutes and is not timed, holds, releases, holds again and sells 100,000 pairs of seats in
+// 150,000 batches. Memory is the peak of this process and of Postgres without its shared buffers. BENCH_MOVEMENTS sets
+// the size, and BENCH_DIR names a directory that keeps the ledger for the next run.
 func BenchmarkReconcile(b *testing.B) {
 	movements := 1_000_000
 	if text := os.Getenv("BENCH_MOVEMENTS"); text != "" {
@@ -52,30 +45,46 @@ func BenchmarkReconcile(b *testing.B) {
 	}
 	g := reopened(b, dsn)
 	g.exec(`VACUUM ANALYZE`)
+	pidFile := filepath.Join(server.Dir(), "data", "postmaster.pid")
 	var report *reconcile.Report
-	peak := measureUsage(filepath.Join(server.Dir(), "data", "postmaster.pid"), func() {
-		b.ResetTimer()
-		for range b.N {
-			report = g.reconcile(reconcile.Options{})
+	var seconds, cpu, ratios []float64
+	var us, postgres uint64
+	for b.Loop() {
+		for range 3 {
+			plain := measureUsage(pidFile, g.readAllRows)
+			used := measureUsage(pidFile, func() { report = g.reconcile(reconcile.Options{}) })
 			if !report.OK {
 				b.Fatalf("it does not reconcile: %+v", brokenStock(report))
 			}
+			seconds, cpu = append(seconds, report.Took.Seconds()), append(cpu, used.processor.Seconds())
+			ratios = append(ratios, used.processor.Seconds()/plain.processor.Seconds())
+			us, postgres = max(us, used.us), max(postgres, used.postgres)
 		}
-		b.StopTimer()
-	})
-	took := b.Elapsed() / time.Duration(b.N)
+	}
 	var each []string
 	for _, c := range report.Checks {
 		each = append(each, fmt.Sprintf("%s %d ms", c.Name, c.Took.Milliseconds()))
 	}
 	b.Log(strings.Join(each, ", "))
-	n := g.queryInt(`SELECT count(*) FROM ledger.seat_movements`)
-	b.ReportMetric(took.Seconds(), "s/run")
-	b.ReportMetric(took.Seconds()/reconcileBound.Seconds()*1e6/float64(n), "of-bound")
-	b.ReportMetric(peak.processor.Seconds()/float64(b.N), "cpu-s/run")
-	b.ReportMetric(float64(peak.us)/(1<<20), "MB")
-	b.ReportMetric(float64(peak.us)/memoryBound, "MB-of-bound")
-	b.ReportMetric(float64(peak.postgres)/(1<<20), "postgres-MB")
+	b.ReportMetric(0, "ns/op")
+	b.ReportMetric(bound.Median(seconds), "s/run")
+	b.ReportMetric(bound.Median(cpu), "cpu-s/run")
+	b.ReportMetric(float64(postgres)/(1<<20), "postgres-MiB")
+	bound.AtMost(b, "CPU time of reconcile over a plain read", bound.Median(ratios), 2)
+	bound.AtMost(b, "MiB of memory of reconcile", float64(us)/(1<<20), 200)
+}
+
+// readAllRows makes Postgres format every row of the ledger as text, as a dump would.
+func (b *bench) readAllRows() {
+	b.exec(`DO $$
+DECLARE name text;
+BEGIN
+	SET LOCAL enable_seqscan = on;
+	SET LOCAL max_parallel_workers_per_gather = 0;
+	FOR name IN SELECT tablename FROM pg_tables WHERE schemaname = 'ledger' LOOP
+		EXECUTE format('SELECT sum(octet_length(whole::text)) FROM ledger.%I whole', name);
+	END LOOP;
+END $$`)
 }
 
 func reopened(t testing.TB, dsn string) *bench {

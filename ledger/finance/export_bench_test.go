@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"ticketrush/internal/bound"
 	"ticketrush/internal/testkit"
 	"ticketrush/ledger"
 	"ticketrush/ledger/finance"
@@ -39,7 +40,7 @@ func ledgerWithPostings(b *testing.B) *ledger.DB {
 				  FROM generate_series(1, ` + strconv.Itoa(exportRows) + `) i; SET session_replication_role = origin`,
 			`VACUUM ANALYZE ledger.transfers`,
 		} {
-			if _, err := db.SQL().ExecContext(ctx, statement); err != nil {
+			if _, err := db.SQL().ExecContext(ledger.WithoutTimeout(ctx), statement); err != nil {
 				return err
 			}
 		}
@@ -68,29 +69,51 @@ func peakMemory(b *testing.B) float64 {
 	return kb / 1024
 }
 
-// BenchmarkExport exports a million postings. Limits: 3 s and 64 MiB, for a workbook 60 s and 128 MiB.
+// readPostings returns the seconds that it takes to fetch all postings without converting or writing them.
+func readPostings(b *testing.B, db *ledger.DB) float64 {
+	began := time.Now()
+	rows, err := db.SQL().QueryContext(ledger.WithoutTimeout(b.Context()), `SELECT * FROM ledger.transfers`)
+	if err != nil {
+		b.Fatal(err)
+	}
+	defer rows.Close()
+	n := 0
+	for rows.Next() {
+		n++
+	}
+	if err := rows.Err(); err != nil || n != exportRows {
+		b.Fatalf("%d rows, %v", n, err)
+	}
+	return time.Since(began).Seconds()
+}
+
+// BenchmarkExport exports a million postings, in turns with a plain read of their table. The peak memory is that of the
+// whole process, so the format that needs most comes last.
 func BenchmarkExport(b *testing.B) {
-	for _, format := range []string{"csv", "jsonl", "xlsx"} {
-		b.Run(format, func(b *testing.B) {
-			service := finance.New(ledgerWithPostings(b))
-			seconds, mib := 3.0, 64.0
-			if format == "xlsx" {
-				seconds, mib = 60, 128
-			}
-			var took time.Duration
+	db := ledgerWithPostings(b)
+	service := finance.New(db)
+	for _, c := range []struct {
+		format           string
+		turns            int
+		ratioMax, mibMax float64
+	}{{"csv", 3, 3, 64}, {"jsonl", 3, 3, 64}, {"xlsx", 1, 20, 128}} {
+		b.Run(c.format, func(b *testing.B) {
+			var seconds, ratios []float64
 			for b.Loop() {
-				began := time.Now()
-				n, err := service.Export(b.Context(), finance.ExportOptions{Kind: "transfers", Format: format}, io.Discard)
-				if err != nil || n != exportRows {
-					b.Fatalf("%d rows, %v", n, err)
+				for range c.turns {
+					plain, began := readPostings(b, db), time.Now()
+					n, err := service.Export(b.Context(), finance.ExportOptions{Kind: "transfers", Format: c.format}, io.Discard)
+					if err != nil || n != exportRows {
+						b.Fatalf("%d rows, %v", n, err)
+					}
+					took := time.Since(began).Seconds()
+					seconds, ratios = append(seconds, took), append(ratios, took/plain)
 				}
-				took += time.Since(began)
 			}
-			each := took.Seconds() / float64(b.N)
-			b.ReportMetric(each, "s/million")
-			b.ReportMetric(each/seconds, "of_bound")
-			b.ReportMetric(peakMemory(b), "peak_MiB")
-			b.ReportMetric(peakMemory(b)/mib, "of_memory")
+			b.ReportMetric(0, "ns/op")
+			b.ReportMetric(bound.Median(seconds), "s/million")
+			bound.AtMost(b, "export as "+c.format+", time over a plain read", bound.Median(ratios), c.ratioMax)
+			bound.AtMost(b, "export as "+c.format+", MiB of memory", peakMemory(b), c.mibMax)
 		})
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"ticketrush/internal/bound"
 	"ticketrush/internal/testkit"
 )
 
@@ -14,7 +15,6 @@ const (
 	lobbySize    = 1_000_000
 	drawMax      = 2 * time.Second // to seal and draw a million tids on one core
 	drawBytesMax = 32 << 20        // for the list, tree and ranks of a million tids
-	rankMax      = time.Microsecond
 	receiptBytes = 2 << 10
 )
 
@@ -50,8 +50,7 @@ func TestAMillionFitsInMemory(t *testing.T) {
 	runtime.KeepAlive(d)
 }
 
-// BenchmarkSealAndDraw seals and draws a million tids. The metric of-limit is the CPU time as a fraction of 2 s, and
-// of-32MB the retained memory as a fraction of 32 MB.
+// BenchmarkSealAndDraw seals and draws a million tids. The lobby waits meanwhile.
 func BenchmarkSealAndDraw(b *testing.B) {
 	var seal, draw time.Duration
 	var bytes uint64
@@ -64,9 +63,8 @@ func BenchmarkSealAndDraw(b *testing.B) {
 	b.ReportMetric(0, "ns/op") // it would include building the list
 	b.ReportMetric(seal.Seconds()*1000/n, "seal-ms")
 	b.ReportMetric(draw.Seconds()*1000/n, "draw-ms")
-	b.ReportMetric((seal+draw).Seconds()/n/drawMax.Seconds(), "of-limit")
-	b.ReportMetric(float64(bytes)/(1<<20), "MB")
-	b.ReportMetric(float64(bytes)/drawBytesMax, "of-32MB")
+	bound.AtMost(b, "CPU seconds to seal and draw a million", (seal+draw).Seconds()/n, drawMax.Seconds())
+	bound.AtMost(b, "MiB for a draw of a million", float64(bytes)/(1<<20), drawBytesMax>>20)
 }
 
 // cpuTime returns the CPU time that the process has used.
@@ -86,7 +84,7 @@ func heapAlloc() uint64 {
 	return m.HeapAlloc
 }
 
-// BenchmarkRank measures an edge's cost per place after the draw. The metric of-limit is a fraction of 1 µs.
+// BenchmarkRank measures an edge's cost per place after the draw.
 func BenchmarkRank(b *testing.B) {
 	r := NewRanker(Hash(sequentialBytes(9)))
 	tid := testTid(1)
@@ -95,10 +93,9 @@ func BenchmarkRank(b *testing.B) {
 		tid[0]++
 		r.Rank(tid)
 	}
-	b.ReportMetric(b.Elapsed().Seconds()/float64(b.N)/rankMax.Seconds(), "of-limit")
 }
 
-// BenchmarkReceipt builds one receipt in a draw of a million. The metric of-2KB is its JSON size as a fraction of 2 KB.
+// BenchmarkReceipt builds one receipt in a draw of a million.
 func BenchmarkReceipt(b *testing.B) {
 	d := mustDraw(b, numberedList(b, lobbySize), round1000)
 	_, text := mustReceipt(b, d, testTid(1))
@@ -111,7 +108,6 @@ func BenchmarkReceipt(b *testing.B) {
 		}
 	}
 	b.ReportMetric(float64(len(text)), "bytes")
-	b.ReportMetric(float64(len(text))/receiptBytes, "of-2KB")
 }
 
 // BenchmarkVerifyDraw reads and recomputes a published draw of a million.

@@ -4,14 +4,14 @@ import (
 	"fmt"
 	"slices"
 	"testing"
-	"time"
 
+	"ticketrush/internal/bound"
 	"ticketrush/stockd/internal/rest/boxoffice"
 )
 
 // BenchmarkGuests measures the time to issue tickets for a list of 1,000 guests, with 20,000 seats and two nodes.
 func BenchmarkGuests(b *testing.B) {
-	const guests, limit = 1000, 10 * time.Second
+	const guests = 1000
 	c := newCluster(b, 2, "STOCKD_INTERNAL_KEY="+clusterKey)
 	hall, list := []byte("section,row,seat,category\n"), []byte("name,email\n")
 	for i := range 20_000 {
@@ -30,8 +30,6 @@ func BenchmarkGuests(b *testing.B) {
 			b.Fatal("not every guest has a ticket")
 		}
 	}
-	if mean := b.Elapsed() / time.Duration(b.N); mean > limit {
-		b.Errorf("a list takes %v, want at most %v", mean, limit)
-	}
+	bound.AtMost(b, "seconds for a list of 1,000 guests", b.Elapsed().Seconds()/float64(b.N), 10)
 	c.reconcile()
 }

@@ -19,10 +19,15 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"ticketrush/internal/bound"
 )
 
 // wantedConnections is the number of connections that a node must sustain.
 const wantedConnections = 50_000
+
+// connectionKBMax limits the memory of a connection.
+const connectionKBMax = 40
 
 // connectionKinds lists the kinds of connections, which are opened in rotation.
 var connectionKinds = []string{"kept alive", "kept alive", "partial header", "partial body", "stream"}
@@ -195,9 +200,10 @@ func TestLoadConnections(t *testing.T) {
 	before := c.numbers(t)
 	begin := time.Now()
 	var holders []*holder
-	const each = 12_000
-	for i := 0; i*each < count; i++ {
-		holders = append(holders, startHolder(t, c.nodes[0].Host, fmt.Sprintf("127.0.0.%d", i+2), min(each, count-i*each)))
+	const perHolder = 12_000
+	for i := 0; i*perHolder < count; i++ {
+		holders = append(holders, startHolder(t, c.nodes[0].Host, fmt.Sprintf("127.0.0.%d", i+2),
+			min(perHolder, count-i*perHolder)))
 	}
 	for _, h := range holders {
 		if line, err := h.out.ReadString('\n'); err != nil || line != "open\n" {
@@ -219,15 +225,15 @@ func TestLoadConnections(t *testing.T) {
 	}
 	var after nodeNumbers
 	c.until("the goroutines end", func() bool { after = c.numbers(t); return after.goroutines <= before.goroutines+10 })
+	each := float64(max(during.rss, busy.rss)-before.rss) / 1000 / float64(count)
 	t.Logf("%d connections in %v: %d open; %.1f kB of memory (RSS) and %.2f goroutines each; 200 holds meanwhile, p50 "+
 		"%v p99 %v",
-		count, opened.Round(time.Second), during.open, float64(max(during.rss, busy.rss)-before.rss)/1000/float64(count),
+		count, opened.Round(time.Second), during.open, each,
 		float64(during.goroutines-before.goroutines)/float64(count), percentile(took, .5), percentile(took, .99))
 	t.Logf("goroutines: %d before, %d during, %d after; RSS: %d MB before, %d MB during, %d MB after", before.goroutines,
 		during.goroutines, after.goroutines, before.rss>>20, max(during.rss, busy.rss)>>20, after.rss>>20)
-	if during.open < count*95/100 {
-		t.Errorf("only %d of %d connections are open", during.open, count)
-	}
+	bound.AtLeast(t, "share of the connections that are open", float64(during.open)/float64(count), 0.95)
+	bound.AtMost(t, "kB of memory per connection", each, connectionKBMax)
 }
 
 // TestLoadManyInMemory measures the memory of 50,000 connections, excluding the kernel's. It uses pipes, so the limit
@@ -275,9 +281,7 @@ func TestLoadManyInMemory(t *testing.T) {
 	each := float64(used-mem) / wantedConnections / 1000
 	t.Logf("%d connections in memory: %.1f kB each, both ends together; goroutines: %d before, %d during, %d after",
 		wantedConnections, each, before, during, runtime.NumGoroutine())
-	if each > 40 {
-		t.Errorf("%.1f kB for each connection, at most 40", each)
-	}
+	bound.AtMost(t, "kB of memory per connection over a pipe", each, connectionKBMax)
 	server.Close()
 }
 

@@ -16,6 +16,8 @@ import (
 	"time"
 
 	"github.com/google/uuid"
+
+	"ticketrush/internal/bound"
 )
 
 // tally collects the outcomes of requests.
@@ -131,11 +133,13 @@ func (f *loadClient) requestSeat(pass string) (status int, again time.Duration) 
 	return r.StatusCode, time.Duration(ms) * time.Millisecond
 }
 
-// TestLoadFlood overloads one node, first with default load shedding and then without it, and logs the goodput of both.
+// TestLoadFlood overloads one node, first with default load shedding and then without it. With load shedding, the
+// node must keep selling, and respond to nearly all requests in time.
 func TestLoadFlood(t *testing.T) {
-	const over, clients = 10 * time.Second, 8000
+	// The clients are proportional to the node's capacity, so that a slow machine is overloaded no more than a fast one.
+	const over, backlogSeconds, clientsMax = 10 * time.Second, 3.6, 8000
 	var served [2]float64
-	capacity := 0.0
+	capacity, clients := 0.0, 0
 	for i, open := range []bool{false, true} {
 		environ := []string{"STOCKD_DRAIN_TIMEOUT=1m"}
 		name := "default load shedding"
@@ -162,12 +166,18 @@ func TestLoadFlood(t *testing.T) {
 		if capacity == 0 {
 			calm := c.flood(64, 5*time.Second, passes)
 			capacity = float64(len(calm.took)) / 5
+			clients = min(int(backlogSeconds*capacity), clientsMax)
 			t.Log(calm.line("64 clients", 5*time.Second))
 		}
 		c.flood(clients, 3*time.Second, passes) // ramp up
 		rush := c.flood(clients, over, passes)
 		served[i] = float64(len(rush.took)) / over.Seconds()
 		t.Log(rush.line(fmt.Sprintf("%d clients, %s", clients, name), over))
+		if !open {
+			bound.AtLeast(t, "seats sold in time under overload over those with 64 clients", served[i]/capacity, 0.25)
+			bound.AtMost(t, "share of requests without a response in time",
+				float64(rush.lost)/float64(len(rush.took)+len(rush.rejected)+rush.lost), 0.05)
+		}
 		c.until("the node has drained its backlog", func() bool { return c.raw(0, "/readyz") == http.StatusOK })
 		c.reconcile()
 	}

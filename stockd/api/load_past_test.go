@@ -16,6 +16,7 @@ import (
 	"github.com/lib/pq"
 
 	"ticketrush/client"
+	"ticketrush/internal/bound"
 	"ticketrush/ledger"
 	"ticketrush/stockd/stock"
 )
@@ -145,9 +146,7 @@ func TestLoadPastEvents(t *testing.T) {
 	}
 	with := median()
 	t.Logf("failover takes %v; with %d past events, %v", without, events, with)
-	if with > without*5/4 {
-		t.Error("past events slow the failover by more than a factor of 1.25")
-	}
+	bound.AtMost(t, "time of a failover with past events over without", with.Seconds()/without.Seconds(), 1.25)
 }
 
 // crash kills the process and waits for it to exit.

@@ -15,6 +15,7 @@ import (
 	"github.com/google/uuid"
 
 	"ticketrush/client"
+	"ticketrush/internal/bound"
 	"ticketrush/ledger"
 )
 
@@ -124,8 +125,6 @@ func TestLoadStop(t *testing.T) {
 	all.Wait()
 	t.Logf("a node with %d live holds exited after %v; %d holds were granted meanwhile",
 		most, took.Round(time.Millisecond), meanwhile)
-	if took > within {
-		t.Errorf("the shutdown took more than %v", within)
-	}
+	bound.AtMost(t, "seconds to stop a node with 50,000 holds", took.Seconds(), within.Seconds())
 	c.reconcile()
 }

@@ -4,7 +4,8 @@ import (
 	"fmt"
 	"strings"
 	"testing"
-	"time"
+
+	"ticketrush/internal/bound"
 )
 
 // BenchmarkCodes creates 10,000 sale codes through the command, on a node with a durable ledger.
@@ -16,7 +17,5 @@ func BenchmarkCodes(b *testing.B) {
 			b.Fatalf("%d codes", n)
 		}
 	}
-	if each := b.Elapsed() / time.Duration(b.N); each > 2*time.Second {
-		b.Errorf("10,000 codes took %v, want at most 2s", each)
-	}
+	bound.AtMost(b, "seconds for 10,000 sale codes", b.Elapsed().Seconds()/float64(b.N), 2)
 }

@@ -19,36 +19,37 @@ import (
 //	go test ./stockd/node -run '^$' -bench DurableHolds -benchtime 5s
 func BenchmarkDurableHolds(b *testing.B) {
 	for _, c := range []struct {
-		name        string
-		nodes, fans int
-	}{{"nodes=1/fans=1", 1, 1}, {"nodes=1/fans=8", 1, 8}, {"nodes=1/fans=64", 1, 64}, {"nodes=3/fans=64", 3, 64}} {
-		b.Run(c.name, func(b *testing.B) { newBenchSale(b, c.nodes).runClosedLoop(b, c.fans) })
-	}
-}
-
-// BenchmarkDurableFlatOut measures the peak throughput of 256 concurrent buyers. The same run measures a minimal flush
-// that only checks the fence and writes the seats; of-bare is the ratio of the two rates.
-func BenchmarkDurableFlatOut(b *testing.B) {
-	rate := map[string]float64{}
-	for _, flush := range []string{"bare", "full"} {
-		b.Run("flush="+flush, func(b *testing.B) {
-			h := newBenchSale(b, 1)
-			if flush == "bare" {
-				h.makeBare(b)
-			}
-			rate[flush] = h.runClosedLoop(b, 256)
-			if rate["bare"] > 0 {
-				b.ReportMetric(rate[flush]/rate["bare"], "of-bare")
+		nodes int
+		fans  []int
+	}{{1, []int{1, 8, 64}}, {3, []int{64}}} {
+		b.Run(fmt.Sprint("nodes=", c.nodes), func(b *testing.B) {
+			h := newBenchSale(b, c.nodes)
+			for _, fans := range c.fans {
+				b.Run(fmt.Sprint("fans=", fans), func(b *testing.B) { h.runClosedLoop(b, fans) })
 			}
 		})
 	}
 }
 
+// BenchmarkDurableFlatOut measures the peak throughput of 256 concurrent buyers. It then measures a minimal flush that
+// only checks the fence and writes the seats; x/full is the ratio of the two rates.
+func BenchmarkDurableFlatOut(b *testing.B) {
+	h, full := newBenchSale(b, 1), 0.0
+	b.Run("flush=full", func(b *testing.B) { full = h.runClosedLoop(b, 256) })
+	h.makeBare(b)
+	b.Run("flush=bare", func(b *testing.B) {
+		if bare := h.runClosedLoop(b, 256); full > 0 {
+			b.ReportMetric(bare/full, "x/full")
+		}
+	})
+}
+
 // BenchmarkDurableOpen applies an open-loop load with random arrivals, averaging 1,000 and 3,000 commands per second.
 // The latency of a hold is measured from its scheduled start.
 func BenchmarkDurableOpen(b *testing.B) {
+	h := newBenchSale(b, 3)
 	for _, rate := range []float64{1000, 3000} {
-		b.Run(fmt.Sprintf("nodes=3/rate=%.0f", rate), func(b *testing.B) { newBenchSale(b, 3).runOpenLoop(b, rate) })
+		b.Run(fmt.Sprintf("nodes=3/rate=%.0f", rate), func(b *testing.B) { h.runOpenLoop(b, rate) })
 	}
 }
 
@@ -142,7 +143,8 @@ func (h *benchSale) runOpenLoop(b *testing.B, perSecond float64) {
 	for no := range b.N {
 		at = at.Add(time.Duration(rng.ExpFloat64() * 2 / perSecond * float64(time.Second)))
 		<-time.After(time.Until(at))
-		all.Go(func() { took[no] = h.holdAndRelease(b, no, at) })
+		due := at
+		all.Go(func() { took[no] = h.holdAndRelease(b, no, due) })
 	}
 	all.Wait()
 	holds := make([]time.Duration, 0, b.N)

@@ -10,6 +10,7 @@ import (
 
 	"github.com/google/uuid"
 
+	"ticketrush/internal/bound"
 	"ticketrush/ledger"
 	"ticketrush/stockd/owner"
 	"ticketrush/stockd/stock"
@@ -17,25 +18,27 @@ import (
 
 // BenchmarkMoveInARush moves 5,000 seats between allocations while 64 buyers hold and release in the same sections on
 // three nodes. It alternates seconds with and without a move, and reports medians.
-//
-//	go test ./stockd/node -run '^$' -bench MoveInARush -benchtime 5x
 func BenchmarkMoveInARush(b *testing.B) {
 	h := newBenchSale(b, 3)
 	if err := h.nodes[0].SetAllocation(b.Context(), h.event.Number, "sponsor", AccessKey); err != nil {
 		b.Fatal(err)
 	}
-	h.p99While(b, func() {}) // warm-up
-	var took, before, during []time.Duration
-	for to := stock.Allocation(1); b.Loop(); to = 1 - to {
-		before = append(before, h.p99While(b, func() {}))
-		during = append(during, h.p99While(b, func() { took = append(took, h.move(b, to)) }))
+	h.latenciesWhile(b, func() {}) // warm-up
+	var took, tookRatios, p99Ratios []float64
+	to := stock.Allocation(1)
+	for b.Loop() {
+		for range 7 {
+			var move float64
+			p50, p99 := h.latenciesWhile(b, func() {})
+			_, during := h.latenciesWhile(b, func() { move = h.move(b, to).Seconds() })
+			took, tookRatios, p99Ratios = append(took, move), append(tookRatios, move/p50), append(p99Ratios, during/p99)
+			to = 1 - to
+		}
 	}
-	median := func(all []time.Duration) float64 {
-		return slices.Sorted(slices.Values(all))[len(all)/2].Seconds() * 1000
-	}
-	b.ReportMetric(median(took), "move-ms")
-	b.ReportMetric(median(before), "p99-before-ms")
-	b.ReportMetric(median(during)/median(before), "of-before")
+	b.ReportMetric(0, "ns/op")
+	b.ReportMetric(1000*bound.Median(took), "move-ms")
+	bound.AtMost(b, "time to move 5,000 seats over the p50 of a hold", bound.Median(tookRatios), 60)
+	bound.AtMost(b, "p99 of holds during a move over before", bound.Median(p99Ratios), 1.5)
 }
 
 // move moves 5,000 seats as the API would. It takes at most 456 per section, so that buyers still find seats there.
@@ -60,8 +63,8 @@ func (h *benchSale) move(b *testing.B, to stock.Allocation) time.Duration {
 	return time.Since(begin)
 }
 
-// p99While returns the p99 latency of holds while do runs, measured for at least one second.
-func (h *benchSale) p99While(b *testing.B, do func()) time.Duration {
+// latenciesWhile returns the latency of holds in seconds while do runs, measured for at least one second.
+func (h *benchSale) latenciesWhile(b *testing.B, do func()) (p50, p99 float64) {
 	var fans sync.WaitGroup
 	var done atomic.Bool
 	took, begin := make([][]time.Duration, 64), time.Now()
@@ -76,5 +79,5 @@ func (h *benchSale) p99While(b *testing.B, do func()) time.Duration {
 	done.Store(true)
 	fans.Wait()
 	all := slices.Sorted(slices.Values(slices.Concat(took...)))
-	return all[len(all)*99/100]
+	return all[len(all)/2].Seconds(), all[len(all)*99/100].Seconds()
 }

@@ -19,6 +19,7 @@ import (
 
 	"github.com/google/uuid"
 
+	"ticketrush/internal/bound"
 	"ticketrush/internal/testkit/ledgertest"
 	"ticketrush/ledger"
 	"ticketrush/stockd/order"
@@ -27,25 +28,38 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// Performance targets for the paid path, on two cores shared with Postgres.
-const (
-	boundPerSecond = 800.0
-	boundP99       = 200 * time.Millisecond
-)
+// paidOrders is the number of orders in one iteration.
+const paidOrders = 2000
 
 // BenchmarkPaid measures two-seat orders from the signed webhook to the committed tickets: verify, decide, sell,
 // capture, issue. The node, a durable Postgres and the sandbox provider are real and share the machine with the
 // clients. Holding, pinning and authorising are not timed. Latency is measured from a webhook's scheduled send time.
 //
 //   - closed: a closed loop with 64 concurrent webhooks.
-//   - open: random arrivals at the target rate, regardless of response times.
+//   - open: random arrivals at 800 a second, regardless of response times.
 //
-// go test ./stockd/order -run '^$' -bench Paid -benchtime 2000x
+// Rates and latencies depend on the machine, so the bounds are on the work of the ledger.
 func BenchmarkPaid(b *testing.B) {
-	for _, seats := range []int32{2, 4} {
-		b.Run(fmt.Sprintf("closed/seats=%d", seats), func(b *testing.B) { newPaidBench(b, seats).closed(b, 64) })
+	for _, c := range []struct {
+		seats  int32
+		walMax float64 // kB
+	}{{2, 14}, {4, 18}} {
+		b.Run(fmt.Sprintf("closed/seats=%d", c.seats), func(b *testing.B) {
+			for b.Loop() {
+				t := newPaidBench(b, c.seats)
+				each := t.measure(b, func() { parallel(64, paidOrders, func(i int) { t.sendWebhook(i, time.Now()) }) })
+				what := fmt.Sprintf("a paid order of %d seats, ", c.seats)
+				bound.AtMost(b, what+"kB of WAL", each.wal/1000, c.walMax)
+				bound.AtMost(b, what+"writing transactions", each.transactions, 1)
+			}
+		})
 	}
-	b.Run("open/seats=2/rate=800", func(b *testing.B) { newPaidBench(b, 2).open(b, boundPerSecond) })
+	b.Run("open/seats=2/rate=800", func(b *testing.B) {
+		for b.Loop() {
+			t := newPaidBench(b, 2)
+			t.measure(b, func() { t.sendAtRate(800) })
+		}
+	})
 }
 
 // paidBench is a world whose orders are waiting for their payment webhooks.
@@ -61,22 +75,21 @@ type paidBench struct {
 	took   []time.Duration
 	issued chan struct{} // closed when all orders are issued
 
-	server string        // the PID of Postgres
-	spent  time.Duration // CPU time used before the first webhook
+	server string // the PID of Postgres
 }
 
 func newPaidBench(b *testing.B, seats int32) *paidBench {
 	b.Helper()
 	server := ledgertest.StartServer(b)
-	segments := (b.N*int(seats)+int(seats)*64)/testSeats + 4
+	segments := (paidOrders*int(seats)+int(seats)*64)/testSeats + 4
 	t := &paidBench{
-		world: newWorldAt(b, segments, server.DSN("postgres")), orders: make([]ledger.Order, b.N),
-		bodies: make([][]byte, b.N), began: make([]time.Time, b.N),
+		world: newWorldAt(b, segments, server.DSN("postgres")), orders: make([]ledger.Order, paidOrders),
+		bodies: make([][]byte, paidOrders), began: make([]time.Time, paidOrders),
 		client: &http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: 256}}, index: map[uuid.UUID]int{},
 		issued: make(chan struct{}),
 	}
-	payments := make([]ledger.Payment, b.N)
-	parallel(32, b.N, func(i int) {
+	payments := make([]ledger.Payment, paidOrders)
+	parallel(32, paidOrders, func(i int) {
 		t.orders[i] = t.openOrderIn(stock.SegmentNo(i%segments+1), seats, time.Hour)
 		var err error
 		if payments[i], _, err = t.service.StartPayment(b.Context(), t.orders[i].ID, uuid.New(), sandbox.Name,
@@ -128,58 +141,59 @@ func (t *paidBench) sendWebhook(i int, at time.Time) {
 	}
 }
 
-func (t *paidBench) closed(b *testing.B, atOnce int) {
-	t.spent = cpuTime(t.server) + cpuTime(strconv.Itoa(os.Getpid()))
-	b.ResetTimer()
-	parallel(atOnce, b.N, func(i int) { t.sendWebhook(i, time.Now()) })
-	b.ReportMetric(float64(b.N)/b.Elapsed().Seconds(), "paid/s")
-	t.report(b)
-}
-
-func (t *paidBench) open(b *testing.B, perSecond float64) {
+// sendAtRate posts all webhooks at random intervals.
+func (t *paidBench) sendAtRate(perSecond float64) {
 	rng := rand.New(rand.NewPCG(1, 2))
 	var all sync.WaitGroup
-	t.spent = cpuTime(t.server) + cpuTime(strconv.Itoa(os.Getpid()))
-	b.ResetTimer()
 	at := time.Now()
-	for i := range b.N {
+	for i := range paidOrders {
 		at = at.Add(time.Duration(rng.ExpFloat64() / perSecond * float64(time.Second)))
 		<-time.After(time.Until(at))
 		due := at
 		all.Go(func() { t.sendWebhook(i, due) })
 	}
 	all.Wait()
-	b.ReportMetric(float64(b.N)/b.Elapsed().Seconds(), "paid/s")
-	t.report(b)
 }
 
-// report waits until all orders are issued and reports the results.
-func (t *paidBench) report(b *testing.B) {
+// ledgerWork is the work of a Postgres server: transactions that write, and bytes of WAL.
+type ledgerWork struct{ transactions, wal float64 }
+
+func (t *paidBench) readWork() ledgerWork {
+	return ledgerWork{float64(t.count(`SELECT pg_snapshot_xmax(pg_current_snapshot())::text::bigint`)),
+		float64(t.count(`SELECT (pg_current_wal_insert_lsn() - '0/0')::bigint`))}
+}
+
+// measure calls send and waits until all orders are issued. It reports the times, and returns the work per order.
+func (t *paidBench) measure(b *testing.B, send func()) ledgerWork {
+	used := func() time.Duration { return cpuTime(t.server) + cpuTime(strconv.Itoa(os.Getpid())) }
+	before, cpu, begin := t.readWork(), used(), time.Now()
+	send()
+	b.ReportMetric(paidOrders/time.Since(begin).Seconds(), "paid/s")
+	t.awaitIssued(b)
+	b.ReportMetric(paidOrders/time.Since(begin).Seconds(), "issued/s")
+	b.ReportMetric((used()-cpu).Seconds()*1000/paidOrders, "cpu-ms/order")
+	after := t.readWork()
+	slices.Sort(t.took)
+	b.ReportMetric(0, "ns/op")
+	b.ReportMetric(t.took[paidOrders/2].Seconds()*1000, "p50-ms")
+	b.ReportMetric(t.took[paidOrders*99/100].Seconds()*1000, "p99-ms")
+	t.mustReconcile()
+	return ledgerWork{(after.transactions - before.transactions) / paidOrders, (after.wal - before.wal) / paidOrders}
+}
+
+func (t *paidBench) awaitIssued(b *testing.B) {
 	tick := time.NewTicker(time.Second)
 	defer tick.Stop()
-	for done, until := false, time.After(time.Minute); !done; {
+	for until := time.After(time.Minute); ; {
 		select {
 		case <-t.issued:
-			done = true
+			return
 		case <-tick.C: // sweep the orders that exceeded the concurrency limit
 			t.tidy(t.service)
 		case <-until:
 			b.Fatal("not all orders were issued")
 		}
 	}
-	rate := float64(b.N) / b.Elapsed().Seconds()
-	b.StopTimer()
-	if cpu := cpuTime(t.server) + cpuTime(strconv.Itoa(os.Getpid())) - t.spent; cpu > 0 {
-		b.ReportMetric(float64(cpu.Microseconds())/1000/float64(b.N), "cpu-ms/order")
-	}
-	slices.Sort(t.took)
-	p99 := t.took[len(t.took)*99/100]
-	b.ReportMetric(rate, "issued/s")
-	b.ReportMetric(rate/boundPerSecond, "of-bound")
-	b.ReportMetric(float64(t.took[len(t.took)/2].Microseconds())/1000, "p50-ms")
-	b.ReportMetric(float64(p99.Microseconds())/1000, "p99-ms")
-	b.ReportMetric(float64(p99)/float64(boundP99), "p99-of-bound")
-	t.mustReconcile()
 }
 
 // parallel calls do for each i in [0, n) on the given number of goroutines.

@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"ticketrush/internal/bound"
 	"ticketrush/room"
 )
 
@@ -19,18 +20,14 @@ const (
 	edgesEnv = "ROOMS_BENCH_EDGES" // node address for the edge subprocess
 	joinsEnv = "ROOMS_BENCH_JOINS" // joins per second across all edges
 	edges    = 50
-	// cpuLimit is the fraction of a core that the owner may spend on the syncs of 50 edges.
-	cpuLimit = 0.03
 )
 
 // BenchmarkSync measures the owner's CPU time for 50 edges that run in a subprocess and each sync every 250 ms. It
-// reports CPU seconds per second above the idle baseline; x/limit is that divided by 3% of a core. peer=http sends the
-// same number and size of plain HTTP requests, and x/http is the ratio to it.
+// reports CPU seconds per second above the idle baseline. The bounds are relative to peer=http, which sends the same
+// number of plain HTTP requests.
 //
 // With joins=0 the room is idle. With joins=500, 500 visitors join per second, so every response carries a new document
-// of several kilobytes. Run it on an idle machine:
-//
-//	go test ./stockd/rooms -run '^$' -bench Sync -benchtime 10x
+// of several kilobytes.
 func BenchmarkSync(b *testing.B) {
 	_, dsn := ownServer(b)
 	g := newGang(b, dsn, 1)
@@ -40,12 +37,17 @@ func BenchmarkSync(b *testing.B) {
 		_, _ = w.Write(make([]byte, 400))
 	}))
 	b.Cleanup(bare.Close)
-	idle := cpuOf(func() { <-time.After(4 * sampleTime) }) / (4 * sampleTime).Seconds()
+	idle := cpuOf(func() { <-time.After(sampleTime) }) / sampleTime.Seconds()
 	http := 0.0
 	for _, c := range []struct {
 		name, seed string
 		joins      int
-	}{{"peer=http", bare.URL, -1}, {"joins=0", g.nodes[0].InternalAddr, 0}, {"joins=500", g.nodes[0].InternalAddr, 500}} {
+		ratioMax   float64
+	}{
+		{"peer=http", bare.URL, -1, 0},
+		{"joins=0", g.nodes[0].InternalAddr, 0, 2.5},
+		{"joins=500", g.nodes[0].InternalAddr, 500, 4},
+	} {
 		b.Run(c.name, func(b *testing.B) {
 			defer startEdges(b, c.seed, c.joins)()
 			<-time.After(2 * time.Second) // the edges join the room
@@ -67,14 +69,15 @@ func BenchmarkSync(b *testing.B) {
 			b.ReportMetric(0, "ns/op")
 			b.ReportMetric(cost, "cpu-s/s")
 			b.ReportMetric(1e6*cost/want, "cpu-µs/sync")
-			b.ReportMetric(cost/http, "x/http")
-			b.ReportMetric(cost/cpuLimit, "x/limit")
+			if c.joins >= 0 && http != 0 { // unless -bench left out the peer
+				bound.AtMost(b, "CPU time of a sync over a plain request, "+c.name, cost/http, c.ratioMax)
+			}
 		})
 	}
 }
 
 // sampleTime is the duration of one benchmark iteration.
-const sampleTime = 2 * time.Second
+const sampleTime = 5 * time.Second
 
 // cpuOf returns the CPU seconds that this process uses while f runs.
 func cpuOf(f func()) float64 {

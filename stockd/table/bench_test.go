@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"ticketrush/internal/bound"
 	"ticketrush/stockd/table"
 )
 
@@ -42,10 +43,7 @@ func BenchmarkWorkbook(b *testing.B) {
 				}
 				peakMB = max(peakMB, heap.megabytes())
 			}
-			if peakMB > 100 {
-				b.Errorf("the heap grew by %.0f MB, want at most 100", peakMB)
-			}
-			b.ReportMetric(peakMB, "peak-MB")
+			bound.AtMost(b, "MB of heap for the largest workbook of "+name, peakMB, 100)
 		})
 	}
 }

@@ -1,7 +1,6 @@
 package bench
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -9,6 +8,8 @@ import (
 	"net/http"
 	"slices"
 	"time"
+
+	"ticketrush/internal/bound"
 )
 
 // Options configures a benchmark run.
@@ -27,7 +28,8 @@ type Options struct {
 	// holds per second.
 	Connections []int
 	Rate        int
-	Out         io.Writer // receives progress messages
+	Out         io.Writer      // receives progress messages
+	Bounds      bound.Reporter // receives the checks of all bounds
 }
 
 var workloads = []*workload{area, best, limited}
@@ -71,8 +73,8 @@ func Run(ctx context.Context, o Options, out io.Writer) (err error) {
 	}
 	if o.Before != "" {
 		starts = append(starts,
-			func() (system, error) { return startCluster(ctx, o, o.Before, "before, 1 node", 1, 21400) },
-			func() (system, error) { return startCluster(ctx, o, o.Before, "before, 3 nodes", 3, 21500) })
+			func() (system, error) { return startCluster(ctx, o, o.Before, beforeOneName, 1, 21400) },
+			func() (system, error) { return startCluster(ctx, o, o.Before, beforeThreeName, 3, 21500) })
 	}
 	for _, start := range starts {
 		s, err := start()
@@ -106,15 +108,19 @@ const (
 	threeName = "ticketrush, 3 nodes"
 	redisName = "Go + Redis, copy in Postgres"
 	rowsName  = "Go + Postgres rows"
+
+	beforeOneName   = "before, 1 node"
+	beforeThreeName = "before, 3 nodes"
 )
 
-// compareSystems runs one trial per system in each round, rotating the order, and writes the table of results.
+// compareSystems runs one trial per system in each round, rotating the order, writes the table of results, and
+// checks their bounds.
 func compareSystems(ctx context.Context, o Options, out io.Writer, all []system, c *workload, l load) error {
 	l.client = &http.Client{Timeout: 10 * time.Second, Transport: &http.Transport{
 		MaxIdleConnsPerHost: l.connections, MaxConnsPerHost: l.connections, DisableCompression: true,
 	}}
 	defer l.client.CloseIdleConnections()
-	runs := map[string][]trial{}
+	runs := trials{}
 	if c.clusterOnly {
 		all = slices.DeleteFunc(slices.Clone(all), func(s system) bool { _, ours := s.(*cluster); return !ours })
 	}
@@ -143,20 +149,18 @@ func compareSystems(ctx context.Context, o Options, out io.Writer, all []system,
 	fmt.Fprintf(out, "\n%s, %s\n%-30s %9s %15s %8s %8s %9s %17s %17s %17s %17s %17s %8s\n", c.name, what,
 		"", "holds/s", "(spread)", "p50", "p99", "cpu s/k", "over Redis", "over rows", "over 1 node", "p99 over Redis",
 		"cpu over Redis", "in vain")
-	p99 := func(r trial) float64 { return r.p99.Seconds() }
-	cpu := func(r trial) float64 { return r.cpu }
-	rate := func(r trial) float64 { return r.rate }
 	for _, s := range all {
 		mine := runs[s.name()]
 		slowest, fastest := slices.MinFunc(mine, byRate), slices.MaxFunc(mine, byRate)
-		fmt.Fprintf(out, "%-30s %9.0f %15s %8s %8s %9.3f %17s %17s %17s %17s %17s %8.2f\n", s.name(), median(mine, rate),
+		fmt.Fprintf(out, "%-30s %9.0f %15s %8s %8s %9.3f %17s %17s %17s %17s %17s %8.2f\n", s.name(), median(mine, rateOf),
 			fmt.Sprintf("%.0f-%.0f", slowest.rate, fastest.rate),
 			formatLatency(median(mine, func(r trial) time.Duration { return r.p50 })),
-			formatLatency(median(mine, func(r trial) time.Duration { return r.p99 })), median(mine, cpu),
-			ratio(mine, runs[redisName], rate), ratio(mine, runs[rowsName], rate), ratio(mine, runs[oneName], rate),
-			ratio(mine, runs[redisName], p99), ratio(mine, runs[redisName], cpu),
+			formatLatency(median(mine, func(r trial) time.Duration { return r.p99 })), median(mine, cpuOf),
+			ratio(mine, runs[redisName], rateOf), ratio(mine, runs[rowsName], rateOf),
+			ratio(mine, runs[oneName], rateOf), ratio(mine, runs[redisName], p99Of), ratio(mine, runs[redisName], cpuOf),
 			median(mine, func(r trial) float64 { return r.wasted }))
 	}
+	checkHolds(o.Bounds, holdLoad{c, l.connections, l.rate}, runs)
 	return nil
 }
 
@@ -186,33 +190,3 @@ func runTrial(ctx context.Context, s system, c *workload, l load) (trial, error)
 	r.wasted = (refused - refusedBefore) / max(applied-appliedBefore, 1)
 	return r, errors.Join(errBefore, err, errAfter)
 }
-
-func byRate(a, b trial) int { return cmp.Compare(a.rate, b.rate) }
-
-func median[T cmp.Ordered](runs []trial, of func(trial) T) T {
-	var all []T
-	for _, r := range runs {
-		all = append(all, of(r))
-	}
-	slices.Sort(all)
-	return all[len(all)/2]
-}
-
-// ratio divides a metric of each trial in mine by that of the same round's trial in theirs, and formats the median and
-// range of the ratios. The of callback extracts the metric. It skips rounds in which either system stalled or measured
-// no positive value, as happens when a process exits with uncounted CPU time.
-func ratio(mine, theirs []trial, of func(trial) float64) string {
-	var all []float64
-	for i := range theirs {
-		if mine[i].rate > 0 && theirs[i].rate > 0 && of(mine[i]) > 0 && of(theirs[i]) > 0 {
-			all = append(all, of(mine[i])/of(theirs[i]))
-		}
-	}
-	if len(all) == 0 {
-		return "-"
-	}
-	slices.Sort(all)
-	return fmt.Sprintf("%.2f (%.2f-%.2f)", all[len(all)/2], all[0], all[len(all)-1])
-}
-
-func formatLatency(d time.Duration) string { return d.Round(100 * time.Microsecond).String() }

@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"time"
 
+	"ticketrush/internal/bound"
 	"ticketrush/stockd/demo"
 )
 
@@ -18,7 +19,7 @@ func enableFeed(d *demo.Options) {
 	d.NodeSettings = func(int) map[string]string { return map[string]string{"feed": "true"} }
 }
 
-// Feed measures holds at a node with the feed, in turns with a node without it, and writes the ratio of their rates.
+// Feed measures holds at a node with the feed, in turns with a node without it, and checks the ratio of their rates.
 func Feed(ctx context.Context, o Options, out io.Writer) (err error) {
 	if o.Rounds < 1 || o.Turn <= 0 || o.Turn > TurnMax {
 		return fmt.Errorf("%d trials of %v: want at least one trial, of at most %v", o.Rounds, o.Turn, TurnMax)
@@ -41,17 +42,19 @@ func Feed(ctx context.Context, o Options, out io.Writer) (err error) {
 			return fmt.Errorf("the ledger %s has the opposite setting", c.name())
 		}
 	}
-	fmt.Fprintf(out, "\n%s, with the feed over without (required: %.1f)\n%-12s %12s %12s %17s %17s\n", area.name,
-		feedRatioMin, "connections", "with", "without", "holds/s", "cpu")
+	fmt.Fprintf(out, "\n%s, with the feed over without\n%-12s %12s %12s %17s %17s\n", area.name,
+		"connections", "with", "without", "holds/s", "cpu")
 	for _, n := range o.Connections {
 		runs, err := alternate(ctx, o, n, with, without)
 		if err != nil {
 			return err
 		}
-		rate := func(r trial) float64 { return r.rate }
-		fmt.Fprintf(out, "%-12d %12.0f %12.0f %17s %17s\n", n, median(runs[with], rate), median(runs[without], rate),
-			ratio(runs[with], runs[without], rate),
-			ratio(runs[with], runs[without], func(r trial) float64 { return r.cpu }))
+		fmt.Fprintf(out, "%-12d %12.0f %12.0f %17s %17s\n", n, median(runs[with], rateOf), median(runs[without], rateOf),
+			ratio(runs[with], runs[without], rateOf), ratio(runs[with], runs[without], cpuOf))
+		if hasEnoughRounds(o.Bounds, o.Rounds) {
+			bound.AtLeast(o.Bounds, fmt.Sprintf("holds, %d connections, rate with the feed over without", n),
+				medianRatio(runs[with], runs[without], rateOf), feedRatioMin)
+		}
 	}
 	return nil
 }

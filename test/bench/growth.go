@@ -16,6 +16,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"ticketrush/client/shop"
+	"ticketrush/internal/bound"
 	"ticketrush/stockd/demo"
 )
 
@@ -44,8 +45,8 @@ type measurement struct {
 	constant bool // the cost of one small request, which should not depend on the size
 }
 
-// Growth measures a node and an edge at a typical size and at ten times that size. It returns an error if any cost
-// grows by more than its bound.
+// Growth measures a node and an edge at a typical size and at ten times that size. It checks how much each cost
+// grows.
 func Growth(ctx context.Context, o Options, out io.Writer) error {
 	usual, err := measureSize(ctx, o, 1)
 	if err != nil {
@@ -56,21 +57,19 @@ func Growth(ctx context.Context, o Options, out io.Writer) error {
 		return fmt.Errorf("%d times the usual size: %w", growthFactor, err)
 	}
 	fmt.Fprintf(out, "\n%-52s %12s %12s %7s\n", "", "usual", "ten times", "ratio")
-	var errs []error
 	for i, was := range usual {
 		now := large[i]
-		grown := now.value / max(was.value, 1e-9)
-		fmt.Fprintf(out, "%-52s %9.1f %-2s %9.1f %-2s %7.1f\n", was.what, was.value, was.unit, now.value, now.unit, grown)
-		bound := float64(linearBound)
-		if was.constant {
-			bound = constantBound
-		}
-		if grown > bound {
-			errs = append(errs, fmt.Errorf("%s: grew %.1f times at %d times the size, limit %.0f", was.what, grown,
-				growthFactor, bound))
-		}
+		fmt.Fprintf(out, "%-52s %9.1f %-2s %9.1f %-2s %7.1f\n", was.what, was.value, was.unit, now.value, now.unit,
+			now.value/was.value)
 	}
-	return errors.Join(errs...)
+	for i, was := range usual {
+		limit := float64(linearBound)
+		if was.constant {
+			limit = constantBound
+		}
+		bound.AtMost(o.Bounds, was.what+", ten times over usual", large[i].value/was.value, limit)
+	}
+	return nil
 }
 
 // growthRun measures one deployment at one size.
@@ -130,7 +129,7 @@ func (s *growthRun) putOnSale(ctx context.Context, slug, what string, hall []byt
 	}
 	s.recordDuration("import a chart of "+what, begin)
 	begin = time.Now()
-	defer func() { s.recordDuration("put it on sale", begin) }()
+	defer func() { s.recordDuration("put "+what+" on sale", begin) }()
 	return s.createEvent(ctx, slug, chart)
 }
 
@@ -186,7 +185,7 @@ func (s *growthRun) measureReads(ctx context.Context) error {
 		}
 		s.all = append(s.all,
 			measurement{what: "read the hall's " + what, unit: "ms", value: 1000 * time.Since(begin).Seconds() / times},
-			measurement{what: "its length", unit: "kB", value: float64(length) / 1000})
+			measurement{what: "size of the hall's " + what, unit: "kB", value: float64(length) / 1000})
 	}
 	return nil
 }

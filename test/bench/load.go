@@ -15,16 +15,6 @@ import (
 	"github.com/google/uuid"
 )
 
-// trial holds the results of one system in one round.
-type trial struct {
-	rate      float64 // holds or purchases per second
-	p50, p99  time.Duration
-	cpu       float64 // CPU seconds of server and database per 1,000 holds or purchases
-	wasted    float64 // rejected segment commands per hold
-	rejected  int64
-	lastError string // the last rejection or error
-}
-
 // load describes the traffic of a trial: a closed loop over some connections, or a fixed request rate.
 type load struct {
 	connections int

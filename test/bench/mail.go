@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"time"
 
+	"ticketrush/internal/bound"
 	"ticketrush/stockd/demo"
 )
 
@@ -15,6 +16,8 @@ import (
 const (
 	mailRounds = 5
 	mailBuyers = 256
+	// mailRatioMin is the required rate of purchases with mail, relative to the rate without it.
+	mailRatioMin = 0.75
 	// mailStallMax is how long the benchmark waits for the next mail.
 	mailStallMax = time.Minute
 )
@@ -54,7 +57,11 @@ func Mails(ctx context.Context, o Options, n int, out io.Writer) (err error) {
 		}
 	}
 	fmt.Fprintf(out, "\nticket mails\npurchases/s with mail over those without: %s\n",
-		ratio(runs[with], runs[without], func(r trial) float64 { return r.rate }))
+		ratio(runs[with], runs[without], rateOf))
+	if n/mailRounds >= boundPurchasesMin {
+		bound.AtLeast(o.Bounds, "whole purchases, rate with mail over without",
+			medianRatio(runs[with], runs[without], rateOf), mailRatioMin)
+	}
 	return awaitMails(ctx, with, n/mailRounds*mailRounds, begin, out)
 }
 

@@ -49,7 +49,7 @@ func Purchases(ctx context.Context, o Options, out io.Writer) (err error) {
 		},
 	}
 	if o.Before != "" {
-		starts = append(starts, func() (seller, error) { return startCluster(ctx, o, o.Before, "before, 1 node", 1, 21400) })
+		starts = append(starts, func() (seller, error) { return startCluster(ctx, o, o.Before, beforeOneName, 1, 21400) })
 	}
 	for _, start := range starts {
 		s, err := start()
@@ -84,7 +84,7 @@ func compareSellers(ctx context.Context, o Options, out io.Writer, all []seller,
 	if err != nil {
 		return err
 	}
-	runs := map[string][]trial{}
+	runs := trials{}
 	for round := range o.Rounds {
 		for i := range all {
 			s := all[(i+round)%len(all)]
@@ -101,16 +101,17 @@ func compareSellers(ctx context.Context, o Options, out io.Writer, all []seller,
 	}
 	fmt.Fprintf(out, "\nwhole purchases, %d buyers\n%-26s %11s %9s %8s %8s %17s %12s %7s %7s\n", buyers, "",
 		"purchases/s", "(spread)", "p50", "p99", "over plain shop", "transactions", "WAL kB", "CPU ms")
-	rate, n := func(r trial) float64 { return r.rate }, float64(o.Rounds*o.Purchases)
+	n, each := float64(o.Rounds*o.Purchases), map[string]usage{}
 	for i, s := range all {
 		mine := runs[s.name()]
-		fmt.Fprintf(out, "%-26s %11.0f %9s %8s %8s %17s %12.1f %7.1f %7.2f\n", s.name(), median(mine, rate),
+		each[s.name()] = usage{(after[i].transactions - before[i].transactions) / n, (after[i].wal - before[i].wal) / n}
+		fmt.Fprintf(out, "%-26s %11.0f %9s %8s %8s %17s %12.1f %7.1f %7.2f\n", s.name(), median(mine, rateOf),
 			fmt.Sprintf("%.0f-%.0f", slices.MinFunc(mine, byRate).rate, slices.MaxFunc(mine, byRate).rate),
 			formatLatency(median(mine, func(r trial) time.Duration { return r.p50 })),
-			formatLatency(median(mine, func(r trial) time.Duration { return r.p99 })), ratio(mine, runs[shopName], rate),
-			(after[i].transactions-before[i].transactions)/n, (after[i].wal-before[i].wal)/n/1000,
-			median(mine, func(r trial) float64 { return r.cpu }))
+			formatLatency(median(mine, func(r trial) time.Duration { return r.p99 })), ratio(mine, runs[shopName], rateOf),
+			each[s.name()].transactions, each[s.name()].wal/1000, median(mine, cpuOf))
 	}
+	checkPurchases(o.Bounds, o.Purchases, buyers, runs, each[oneName])
 	return nil
 }
 
@@ -125,7 +126,7 @@ func runPurchases(ctx context.Context, client *http.Client, s seller, n, buyers 
 		cpu: (processorTime(s.pids()) - cpu).Seconds() * 1000 / float64(n)}, err
 }
 
-// usage is the total work of a Postgres server: committed transactions, including reads, and bytes of WAL.
+// usage is work of a Postgres server: committed transactions, including reads, and bytes of WAL.
 type usage struct{ transactions, wal float64 }
 
 // readUsage waits for the statistics to be reported, and returns the usage of each system's server.

@@ -15,8 +15,14 @@ import (
 	"strconv"
 	"time"
 
+	"ticketrush/internal/bound"
 	"ticketrush/stockd/demo"
 )
+
+// rushRatioMax limits the CPU time and the memory of a rush, relative to those of the version in Options.Before.
+const rushRatioMax = 1.25
+
+var rushPrograms = []string{"postgres", "node", "edge"}
 
 // rushResult holds the cost of one rush.
 type rushResult struct {
@@ -47,9 +53,7 @@ func Rushes(ctx context.Context, o Options, fans int, out io.Writer) error {
 	}
 	defer func() { _ = os.RemoveAll(dir) }() // best effort
 	path := filepath.Join(dir, "Caddyfile")
-	if o.Before == "" { // `stockd demo --rush` shortens passes in the same way; the last release's did not
-		caddyfile = bytes.Replace(caddyfile, []byte("pass 10m"), []byte("pass 1m"), 1)
-	}
+	caddyfile = bytes.Replace(caddyfile, []byte("pass 10m"), []byte("pass 1m"), 1) // as `stockd demo --rush` does
 	if err := os.WriteFile(path, caddyfile, 0o600); err != nil {
 		return err
 	}
@@ -59,6 +63,7 @@ func Rushes(ctx context.Context, o Options, fans int, out io.Writer) error {
 	}
 	fmt.Fprintf(out, "\nthe demo's rush, %d fans; CPU ms per paid order\n%-8s %8s %7s %9s %7s %7s %7s %16s\n", fans, "",
 		"took", "orders", "Postgres", "nodes", "edge", "total", "node memory MB")
+	var results []rushResult
 	for i, v := range versions {
 		r, err := runRush(ctx, o, fans, exec.CommandContext(ctx, v[0], "demo", "--caddy", v[1], "--caddyfile", path))
 		if err != nil {
@@ -66,7 +71,14 @@ func Rushes(ctx context.Context, o Options, fans int, out io.Writer) error {
 		}
 		fmt.Fprintf(out, "%-8s %8v %7.0f %9.1f %7.1f %7.1f %7.1f %16.0f\n", []string{"now", "before"}[i],
 			r.took.Round(time.Second), r.orders, r.cpuPerOrder("postgres"), r.cpuPerOrder("node"), r.cpuPerOrder("edge"),
-			r.cpuPerOrder("postgres", "node", "edge"), r.memory)
+			r.cpuPerOrder(rushPrograms...), r.memory)
+		results = append(results, r)
+	}
+	if o.Before != "" {
+		now, before := results[0], results[1]
+		bound.AtMost(o.Bounds, "a rush, CPU time per paid order over -before",
+			now.cpuPerOrder(rushPrograms...)/before.cpuPerOrder(rushPrograms...), rushRatioMax)
+		bound.AtMost(o.Bounds, "a rush, peak memory of the nodes over -before", now.memory/before.memory, rushRatioMax)
 	}
 	return nil
 }

@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"github.com/chromedp/cdproto/emulation"
+
+	"ticketrush/internal/bound"
 )
 
 const verdictMax = 300 // ms
@@ -67,10 +69,7 @@ func BenchmarkScanToVerdict(b *testing.B) {
 			codes = codes[1:]
 			b.ReportMetric(0, "ns/op")
 			b.ReportMetric(percentile(times, 50), "ms/scan")
-			b.ReportMetric(percentile(times, 95), "ms/scan-p95")
-			if slow := percentile(times, 95); slow > verdictMax {
-				b.Errorf("the 95th percentile is %.0f ms, at most %d", slow, verdictMax)
-			}
+			bound.AtMost(b, mode+", ms from a code to its verdict, p95", percentile(times, 95), verdictMax)
 		})
 	}
 }

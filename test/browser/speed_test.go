@@ -15,6 +15,8 @@ import (
 	"github.com/chromedp/cdproto/network"
 	"github.com/chromedp/cdproto/tracing"
 	"github.com/chromedp/chromedp"
+
+	"ticketrush/internal/bound"
 )
 
 // Performance budgets on a slow phone.
@@ -85,13 +87,9 @@ func BenchmarkFirstView(b *testing.B) {
 				usable, shift := f.firstView(demo.Site + page.path)
 				times, shifts = append(times, usable), append(shifts, shift)
 			}
-			usable, shift := percentile(times, 50), slices.Max(shifts)
 			b.ReportMetric(0, "ns/op")
-			b.ReportMetric(usable, "ms-usable")
-			b.ReportMetric(shift, "layout-shift")
-			if usable > usableMax || shift > shiftMax {
-				b.Errorf("usable after %.0f ms (at most %d), layout shift %.3f (at most %g)", usable, usableMax, shift, shiftMax)
-			}
+			bound.AtMost(b, page.name+", ms until usable", percentile(times, 50), usableMax)
+			bound.AtMost(b, page.name+", layout shift", slices.Max(shifts), shiftMax)
 		})
 	}
 }
@@ -124,12 +122,9 @@ func BenchmarkMapFrames(b *testing.B) {
 				b.Fatalf("the trace has %d frames in which a finger moved", len(frames))
 			}
 			b.ReportMetric(0, "ns/op")
-			b.ReportMetric(percentile(frames, 50), "ms/frame")
 			b.ReportMetric(percentile(frames, 95), "ms/frame-p95")
 			b.ReportMetric(percentile(frames, 100), "ms/frame-max")
-			if median := percentile(frames, 50); median > frameMax {
-				b.Errorf("script, style and layout take %.1f ms a frame, at most %d", median, frameMax)
-			}
+			bound.AtMost(b, gesture+", ms of script, style and layout per frame", percentile(frames, 50), frameMax)
 		})
 	}
 }

@@ -9,13 +9,13 @@ import (
 	"testing"
 	"time"
 
+	"ticketrush/internal/bound"
 	"ticketrush/internal/testkit"
 )
 
 // BenchmarkLargeCrowd runs stockd against an edge in front of nginx, with over 100,000 visitors waiting at once. It
 // takes four minutes. Linux reports the peak resident memory in kB.
 func BenchmarkLargeCrowd(b *testing.B) {
-	const waitingMin, residentMax = 100_000, 1e9
 	stockd := testkit.Stockd(b)
 	site, _ := startNginx(b)
 	edge := startRoom(b, "rate 5\nmax_active 1000", site)
@@ -42,13 +42,11 @@ func BenchmarkLargeCrowd(b *testing.B) {
 		b.Fatal(err)
 	}
 	usage := crowd.ProcessState.SysUsage().(*syscall.Rusage)
-	resident := float64(usage.Maxrss) * 1024
-	b.ReportMetric(resident/1e6, "peak-MB")
-	b.ReportMetric(float64(waiting), "waiting-at-edge")
 	b.ReportMetric(float64(usage.Utime.Nano()+usage.Stime.Nano())/1e3/float64(report.Totals.Requests), "cpu-µs/request")
-	if waiting < waitingMin || report.Totals.PeakWaiting < waitingMin || resident > residentMax ||
-		report.End != endDuration {
-		b.Errorf("%d waited at the edge and %d in the generator, in %.0f MB; end: %s", waiting,
-			report.Totals.PeakWaiting, resident/1e6, report.End)
+	bound.AtLeast(b, "most visitors waiting, by the edge", float64(waiting), 100_000)
+	bound.AtLeast(b, "most visitors waiting, by the generator", float64(report.Totals.PeakWaiting), 100_000)
+	bound.AtMost(b, "MB of memory of the generator", float64(usage.Maxrss)*1024/1e6, 1000)
+	if report.End != endDuration {
+		b.Errorf("the rehearsal ended with %q, want %q", report.End, endDuration)
 	}
 }

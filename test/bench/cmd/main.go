@@ -1,8 +1,10 @@
-// Command cmd runs the comparisons of `make bench`. It also runs the peers' servers, as subprocesses.
+// Command cmd runs the comparisons of `make bench`, and exits with 1 if one misses a bound. It also runs the peers'
+// servers, as subprocesses.
 package main
 
 import (
 	"context"
+	"errors"
 	"flag"
 	"fmt"
 	"os"
@@ -12,6 +14,7 @@ import (
 	"strings"
 	"syscall"
 
+	"ticketrush/internal/bound"
 	"ticketrush/test/bench"
 )
 
@@ -26,7 +29,9 @@ func main() {
 }
 
 func run(ctx context.Context) (err error) {
-	o := bench.Options{Out: os.Stderr}
+	bounds := &bound.Report{Out: os.Stdout}
+	defer func() { err = errors.Join(err, bounds.Err()) }()
+	o := bench.Options{Out: os.Stderr, Bounds: bounds}
 	flag.StringVar(&o.Stockd, "stockd", "bin/stockd", "path of stockd")
 	flag.StringVar(&o.Before, "before", "", "path of another stockd version to compare with, on its own schema")
 	flag.StringVar(&o.Only, "only", "", "run only this workload: area, seats or limited")
