@@ -81,7 +81,10 @@ func TestRepeatingSaleStartsNewEdition(t *testing.T) {
 		func(e *process) bool { return e.claimAt(first).StatusCode == http.StatusUnauthorized })
 
 	second := p.b.inDraw()
-	p.a.until("the owner has counted the place", func() bool { return p.a.document()["lobby"] == 1.0 })
+	p.a.until("the owner has counted the place", func() bool {
+		lobby := p.b.document()["lobby"]
+		return lobby != 0.0 && p.a.document()["lobby"] == lobby
+	})
 	owner, told := p.nodes.ownerOf(p.a.edge, "demo"), p.a.document()
 	p.nodes.crash(owner)
 	if p.nodes.ownerOf(p.a.edge, "demo") == owner {

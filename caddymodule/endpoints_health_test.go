@@ -99,6 +99,7 @@ func TestStandbyEdgeTakesOver(t *testing.T) {
 		})
 	}
 	awaitGauge("1")
+	standby.until("the wait is logged", func() bool { return standby.logged("waiting for the room's storage lock") > 0 })
 	active.kill()
 	// Caddy's file storage takes over a lock that has not been refreshed for ten seconds.
 	const lock, longAgo = "storage/locks/waiting_room_demo.lock", "2020-01-01T00:00:00Z"

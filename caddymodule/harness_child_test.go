@@ -39,7 +39,8 @@ func runChild(socket string) error {
 	caddy.RegisterModule(childControl{})
 	line.OwnersNow = func() time.Time { return childClock.Load().now() }
 	childClock.Store(new(testClock))
-	refreshWait = time.Minute // otherwise a busy machine decides whether a response has the renewed pass
+	// Otherwise the speed of the machine decides whether a response has the renewed pass, or confirms a lobby place.
+	refreshWait, lobbyTimeout = time.Minute, time.Minute
 	config := fmt.Appendf(nil, `{"admin":{"listen":%q,"config":{"persist":false}}}`, "unix/"+socket)
 	if err := caddy.Load(config, true); err != nil {
 		return err

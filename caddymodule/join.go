@@ -153,7 +153,8 @@ func (h *Handler) visitorID(in *input) (tid room.Tid) {
 }
 
 // lobbyTimeout limits how long a lobby join waits for the owner to store it. The page retries after a timeout.
-const lobbyTimeout = 2 * time.Second
+// It is a variable so that tests can raise it.
+var lobbyTimeout = 2 * time.Second
 
 // signPlace signs the place token, stores it in v, and marks its cookie to be set.
 func (h *Handler) signPlace(v *visit) (err error) {
