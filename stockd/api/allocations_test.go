@@ -299,6 +299,13 @@ func (s allocationTest) retriedCapacity() {
 	if moves := s.request("GET", "/moves", "").text; strings.Count(string(moves), "capacity of area") != 3 {
 		s.Errorf("three requests and a retry made these moves: %s", moves)
 	}
+	// A first attempt that buyers have thwarted is not replayed as a success once the units are free again.
+	s.c.onLedger(func(db *ledger.DB) error {
+		_, err := db.SQL().Exec(`UPDATE ledger.moves SET request = request || '{"expected": 1000}'
+			WHERE event = $1 AND request::text LIKE '% to 60"%'`, stuck.Event)
+		return err
+	})
+	s.request("PUT", "/areas/floor", `{"capacity":60}`, same).want(s, 409, "not-enough")
 	s.wantCounts("public{105 105 0 0}sponsor{0 0 0 0}")
 }
 

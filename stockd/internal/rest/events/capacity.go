@@ -45,7 +45,9 @@ func (s *Server) SetCapacity(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
+	replayed := true
 	m, err := s.moveOnce(w, r, ev, id, id, dry, func() (ledger.Move, error) {
+		replayed = false
 		if err := s.checkCapacity(r.Context(), ev, steps, capacity); err != nil {
 			return ledger.Move{}, err
 		}
@@ -56,7 +58,10 @@ func (s *Server) SetCapacity(w http.ResponseWriter, r *http.Request) error {
 	})
 	// Buyers may have taken units since the check.
 	if err == nil && m.State == ledger.MoveDone && m.Moved < recordOf(&m).Expected {
-		err = s.checkCapacity(r.Context(), ev, steps, capacity)
+		if err = s.checkCapacity(r.Context(), ev, steps, capacity); err == nil && replayed && had != capacity {
+			err = problem.New(problem.NotEnough, "Too few units were free at the first attempt. Retry with a new "+
+				"Idempotency-Key.")
+		}
 	}
 	if err != nil {
 		return err
