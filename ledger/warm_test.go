@@ -128,9 +128,13 @@ func TestPacedPoolGrowsByOneAndShrinksAtReset(t *testing.T) {
 	}
 	awaitSize(4)
 	occupy(t, db, 4)
-	awaitSize(5)
-	occupy(t, db, 1)
-	awaitSize(6)
+	awaitSize(6) // one spare connection is open, and another is allowed
+	var callers sync.WaitGroup
+	for range 5 { // most of them wait, and no further caller arrives
+		callers.Go(func() { occupy(t, db, 1) })
+	}
+	callers.Wait()
+	awaitSize(11)
 	db.Connections().RequireConfirmation()
 	awaitSize(4)
 }

@@ -5,6 +5,8 @@ import (
 	"database/sql"
 	"sync"
 	"time"
+
+	"golang.org/x/sync/errgroup"
 )
 
 const (
@@ -57,6 +59,9 @@ func (p *Limit) set(n int) {
 func (p *Limit) Pace(ctx context.Context, g *Group, floor int) {
 	tick := time.NewTicker(growEvery)
 	defer tick.Stop()
+	var opening errgroup.Group
+	opening.SetLimit(1)
+	defer func() { _ = opening.Wait() }() // the pool's callers report an unavailable server
 	for epoch := uint64(0); ctx.Err() == nil; {
 		changed, state, open := g.Changed(), g.State(), floor
 		if state.Confirmed && state.Epoch == epoch {
@@ -64,10 +69,22 @@ func (p *Limit) Pace(ctx context.Context, g *Group, floor int) {
 		}
 		epoch = state.Epoch
 		p.set(open + 1)
+		if s := p.pool.Stats(); state.Confirmed && s.Idle == 0 && s.OpenConnections < s.MaxOpenConnections {
+			opening.TryGo(func() error { return p.openOne(ctx) })
+		}
 		select {
 		case <-ctx.Done():
 		case <-changed:
 		case <-tick.C:
 		}
 	}
+}
+
+// openOne opens a connection, which the pool hands to a waiting caller. A higher limit alone wakes no caller.
+func (p *Limit) openOne(ctx context.Context) error {
+	conn, err := p.pool.Conn(ctx)
+	if err != nil {
+		return err
+	}
+	return conn.Close()
 }
