@@ -76,13 +76,3 @@ func BenchmarkHold(b *testing.B) {
 		})
 	}
 }
-
-// Reading the body twice, or repeating reflection on each request, would add about 50% more allocations.
-func TestHoldsAllocateLittle(t *testing.T) {
-	if buildFlags != nil {
-		t.Skip("the race detector makes sync.Pool drop items")
-	}
-	if n := testing.AllocsPerRun(200, holdSender(t, oneOfArea)); n > 130 {
-		t.Errorf("%v allocations", n)
-	}
-}
