@@ -78,7 +78,8 @@ func (shared *Shared) Database(t TB, key string, prepare func(ctx context.Contex
 		t.Fatalf("clone the template database: %v", err)
 	}
 	t.Cleanup(func() { _ = shared.server.Exec(ctx, "postgres", "DROP DATABASE IF EXISTS "+db+" WITH (FORCE)") })
-	return &Database{Server: shared.server, DSN: shared.server.DSN(db)}
+	// The later setting wins. A busy machine can take longer than the default timeout to start a backend.
+	return &Database{Server: shared.server, DSN: shared.server.DSN(db) + " connect_timeout=240"}
 }
 
 // Exec runs one statement in a database, on a new connection.
