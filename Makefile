@@ -40,8 +40,8 @@ need-root:
 test-package: need-root ## Install, upgrade and remove the package in a separate Debian root; needs root.
 	scripts/package.sh --test
 	root=$$(scripts/need-debian-root.sh) && released=$$(scripts/released.sh deb) && \
-		DEBIAN_ROOT="$$root" RELEASED_DEB="$$released" $(GO) test -tags $(BUILD_TAGS),deploy -count=1 -parallel 3 \
-		$(TEST_FLAGS) ./test/packaging
+		first=$$(scripts/released.sh deb-0.0.0) && DEBIAN_ROOT="$$root" RELEASED_DEB="$$released" FIRST_DEB="$$first" \
+		$(GO) test -tags $(BUILD_TAGS),deploy -count=1 -parallel 3 $(TEST_FLAGS) ./test/packaging
 
 postgres: ## Install a Postgres server if there is none.
 	@scripts/need-postgres.sh

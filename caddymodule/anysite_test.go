@@ -172,34 +172,3 @@ func TestAnySiteWithStockdOwner(t *testing.T) {
 	wantSite(t, f.get("/buy/thanks"))
 	wantSite(t, s.browser().get("/buy/"))
 }
-
-// With an owner of release 548a8fb, the edge queues every visitor and logs one warning. That owner can also take over a
-// room that has direct admissions.
-func TestAnySiteWithReleasedOwner(t *testing.T) {
-	t.Parallel()
-	c, p := newMixedNodes(t, 2), newProcess(t)
-	s := anySiteBehind(p.edge)
-	c.start(0)
-	p.start(c.global(p.edge, "edge"), s.config("pass 2m;grace 1s;queue when_full;renew auto;release /buy/thanks"))
-	p.ready()
-	provisional, confirmed := s.browser(), s.inside()
-	wantSite(t, provisional.get("/buy/"))
-	wantSite(t, s.inside().get("/buy/thanks"))
-
-	c.ownerOf(p.edge, "demo").Crash()
-	c.startReleased(1)
-	p.until("the edge has met the released owner", func() bool {
-		s.cookieless().get("/buy/")
-		return p.logged("older version of stockd") > 0
-	})
-	wantSite(t, confirmed.get("/buy/"))
-	newcomer := s.browser()
-	wantStatus(t, newcomer.navigate("/buy/"), http.StatusAccepted)
-	newcomer.enter()
-	wantSite(t, newcomer.get("/buy/thanks"))
-	p.until("the pass is void", func() bool { return !newcomer.get("/buy/").fromSite() })
-	wantSite(t, newcomer.get("/buy/thanks"))
-	if n := p.logged("older version of stockd"); n != 1 {
-		t.Errorf("the warning is logged %d times", n)
-	}
-}

@@ -1,3 +1,5 @@
+//go:build compat
+
 package caddymodule
 
 import (
@@ -10,16 +12,16 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/caddyserver/caddy/v2"
+	"ticketrush/internal/testkit"
 )
 
-// startReleased runs the Caddy of the last release on this edge's address, storage and admin socket, and waits for the
-// room demo. The returned function kills it.
-func (e *edge) startReleased(global, site string) (kill func()) {
+// startReleased runs the Caddy of a release on this edge's address, storage and admin socket, and waits for the room
+// demo. The returned function kills it.
+func (e *edge) startReleased(release, global, site string) (kill func()) {
 	e.t.Helper()
 	marks := strings.NewReplacer("HTTP", e.http, "DIR", e.dir, "ADMIN", "unix/"+e.admin)
 	file := e.write("Caddyfile", marks.Replace(fmt.Sprintf(globals, global)+"HTTP {\nbind 127.0.0.1\n"+site+"\n}\n"))
-	cmd := exec.Command(releasedFile(e.t, "caddy"), "run", "--config", file)
+	cmd := exec.Command(testkit.Released(e.t, release, "caddy"), "run", "--config", file)
 	cmd.Env = []string{"HOME=" + e.dir}
 	p := startServerProcess(e.t, cmd)
 	e.waitForRoom()
@@ -42,7 +44,23 @@ const brandedShop = `
 // TestLoneEdgeUpgradesAndRollsBack passes the storage of a standalone edge, with its generated keys and room journal,
 // from the released Caddy to the current one and back. Visitors keep their cookies throughout.
 func TestLoneEdgeUpgradesAndRollsBack(t *testing.T) {
-	e, source := newEdge(t), releasedSource(t)
+	t.Parallel()
+	e, check := upgradeLoneEdge(t, testkit.LastRelease)
+	e.stop()
+	e.startReleased(testkit.LastRelease, "", brandedShop)
+	check("released, after the rollback")
+}
+
+// Places and passes expire, so this test cannot use stored files in place of the release's Caddy.
+func TestLoneEdgeUpgradesFromSchema31(t *testing.T) {
+	t.Parallel()
+	upgradeLoneEdge(t, testkit.ReleaseOfSchema31)
+}
+
+// upgradeLoneEdge fills a room with a release's Caddy, replaces that with the current one, and checks the room. The
+// returned function repeats the check once.
+func upgradeLoneEdge(t *testing.T, release string) (e *edge, check func(version string)) {
+	e, source := newChildEdge(t), releasedSource(t, release)
 	for name, text := range readMatching(t, source, "caddymodule/page/static/*") {
 		e.write("brand/"+path.Base(name), text)
 	}
@@ -50,7 +68,7 @@ func TestLoneEdgeUpgradesAndRollsBack(t *testing.T) {
 		e.write("brand/locales/"+path.Base(name), strings.ReplaceAll(text, "Leave the line", "Our own text"))
 	}
 
-	kill := e.startReleased("", brandedShop)
+	kill := e.startReleased(release, "", brandedShop)
 	inside, waiting := []*fan{e.fan(), e.fan()}, e.fan()
 	for _, f := range inside {
 		f.enter()
@@ -59,7 +77,7 @@ func TestLoneEdgeUpgradesAndRollsBack(t *testing.T) {
 	e.callAdmin("POST", "/waiting_room/rooms/demo/rate", `{"rate":77}`)
 	codes := e.callAdmin("POST", "/waiting_room/rooms/demo/codes", `{"count":2,"uses":1}`).json(t)["codes"].([]any)
 
-	check := func(version string, code any) {
+	check = func(version string) {
 		t.Helper()
 		if room := e.demoRoom(); room["inside"] != 2.0 || room["rate"] != 77.0 {
 			t.Errorf("%s: the room is %v, want 2 inside and rate 77", version, room)
@@ -72,7 +90,8 @@ func TestLoneEdgeUpgradesAndRollsBack(t *testing.T) {
 			t.Errorf("%s: the place is %v, want %v", version, again, place)
 		}
 		waiting.want(http.StatusAccepted, "POST", "/.wr/v1/demo/claim", "{}")
-		e.fan().want(http.StatusOK, "POST", "/.wr/v1/demo/join", fmt.Sprintf(`{"code":%q}`, code))
+		e.fan().want(http.StatusOK, "POST", "/.wr/v1/demo/join", fmt.Sprintf(`{"code":%q}`, codes[0]))
+		codes = codes[1:]
 
 		page := waiting.navigate("/buy/")
 		assets := regexp.MustCompile(`/\.wr/v1/demo/assets/[^"]+`).FindAllString(page.text, -1)
@@ -86,13 +105,8 @@ func TestLoneEdgeUpgradesAndRollsBack(t *testing.T) {
 
 	kill()
 	e.mustLoad("", brandedShop)
-	check("current", codes[0])
-
-	if err := caddy.Stop(); err != nil {
-		t.Fatal(err)
-	}
-	e.startReleased("", brandedShop)
-	check("released, after the rollback", codes[1])
+	check("current")
+	return e, check
 }
 
 // addResponse adds the status, the protocol headers, the cookies and the JSON fields of a response.
@@ -174,8 +188,9 @@ func roomSurface(e *edge) surface {
 
 // TestReleasedRoomEndpointsRemain sends the same requests to the released Caddy and to the current one.
 func TestReleasedRoomEndpointsRemain(t *testing.T) {
-	old, current := newEdge(t), newEdge(t)
-	old.startReleased("", echoingRoom)
+	t.Parallel()
+	old, current := newChildEdge(t), newChildEdge(t)
+	old.startReleased(testkit.LastRelease, "", echoingRoom)
 	current.mustLoad("", echoingRoom)
 	checkSuperset(t, roomSurface(old), roomSurface(current), "waiting POST join: cookie wr_demo_place",
 		"new GET /buy/: problem /problems/queued", "waiting handover: 200 application/json", "the site receives X-Wr-Tid",

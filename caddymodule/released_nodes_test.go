@@ -1,3 +1,5 @@
+//go:build compat
+
 package caddymodule
 
 import (
@@ -12,19 +14,11 @@ import (
 	"testing"
 
 	"ticketrush/internal/testkit"
+	"ticketrush/internal/testkit/ledgertest"
 	"ticketrush/internal/testkit/nodetest"
 	"ticketrush/ledger"
-	"ticketrush/ledger/pgdev"
 	"ticketrush/pass"
 )
-
-// releasedFile returns the path of a file of the last release, 548a8fb; scripts/released.sh lists the names. The first
-// call in a checkout builds the file from the git history.
-func releasedFile(t testing.TB, name string) string {
-	t.Helper()
-	testkit.SkipIfShort(t, "builds the last release")
-	return strings.TrimSpace(commandOutput(t, exec.CommandContext(t.Context(), "../scripts/released.sh", name)))
-}
 
 // commandOutput runs a command and returns its standard output. It fails the test if the command fails.
 func commandOutput(t testing.TB, cmd *exec.Cmd) string {
@@ -38,12 +32,6 @@ func commandOutput(t testing.TB, cmd *exec.Cmd) string {
 	return string(out)
 }
 
-// startPostgres runs a server with fsync on, which the stockd program requires, and returns its connection string.
-func startPostgres(t testing.TB) string {
-	t.Helper()
-	return testkit.StartPostgres(t, pgdev.Options{Durable: true}).DSN("postgres")
-}
-
 // mixedNodes is a cluster during a rolling upgrade. Each node runs either the current code (start) or the last release
 // (startReleased). The methods ownerOf and reconcile only see nodes of the current code.
 type mixedNodes struct {
@@ -51,17 +39,12 @@ type mixedNodes struct {
 	secrets []byte
 }
 
-// newMixedNodes prepares n nodes on a ledger that the last release created and the current code migrated.
+// newMixedNodes prepares n nodes on a ledger that the last release created. Call migrate before start.
 func newMixedNodes(t *testing.T, n int) *mixedNodes {
 	t.Helper()
-	c := &mixedNodes{nodes: &nodes{t: t, dsn: startPostgres(t), all: make([]*nodetest.Node, n)}}
-	migrate := exec.CommandContext(t.Context(), releasedFile(t, "stockd"), "migrate")
-	migrate.Env = []string{"STOCKD_POSTGRES=" + c.dsn}
-	commandOutput(t, migrate)
-	_, err := ledger.Migrate(t.Context(), c.dsn)
-	if err != nil {
-		t.Fatal(err)
-	}
+	c := &mixedNodes{nodes: &nodes{t: t, dsn: ledgertest.Released(t).DSN, all: make([]*nodetest.Node, n),
+		sessionTTL: testkit.Timeout}}
+	var err error
 	if c.keys, err = pass.NewKeysFile(); err != nil {
 		t.Fatal(err)
 	}
@@ -75,10 +58,18 @@ func newMixedNodes(t *testing.T, n int) *mixedNodes {
 	return c
 }
 
-// startReleased starts node i as a process of the last release. It does not wait until the node is ready.
-func (c *mixedNodes) startReleased(i int) *serverProcess {
+func (c *mixedNodes) migrate() {
 	c.t.Helper()
-	cmd := exec.Command(releasedFile(c.t, "stockd"), "serve")
+	if _, err := ledger.Migrate(c.t.Context(), c.dsn); err != nil {
+		c.t.Fatal(err)
+	}
+}
+
+// startReleased starts node i as a process of the last release. It does not wait until the node is ready. The returned
+// function crashes the node, and lets its session expire at once.
+func (c *mixedNodes) startReleased(i int) (crash func()) {
+	c.t.Helper()
+	cmd := exec.Command(testkit.Released(c.t, testkit.LastRelease, "stockd"), "serve")
 	cmd.Env = []string{
 		fmt.Sprintf("STOCKD_NODE=n%d", i),
 		fmt.Sprintf("STOCKD_API_ADDR=127.0.0.1:%d", freePort(c.t)),
@@ -91,8 +82,13 @@ func (c *mixedNodes) startReleased(i int) *serverProcess {
 		"STOCKD_INTERNAL_KEY=" + nodesKey,
 		"STOCKD_GOSSIP_KEY=" + base64.StdEncoding.EncodeToString(bytes.Repeat([]byte{1}, 32)), // as in nodes.start
 		"STOCKD_SANDBOX=true",
+		"STOCKD_SESSION_TTL=1m",
 	}
-	return startServerProcess(c.t, cmd)
+	p := startServerProcess(c.t, cmd)
+	return func() {
+		p.kill()
+		c.exec("UPDATE ledger.sess SET expires_at = clock_timestamp() WHERE internal_addr = $1", c.internal[i])
+	}
 }
 
 // serverProcess is a running stockd node or Caddy.
@@ -148,12 +144,33 @@ func (f *fan) postUntilAvailable(endpoint string) (a response) {
 	return a
 }
 
-// TestRoomMovesBetweenReleasedAndCurrentNodes runs the current edge through an upgrade and a rollback of the room's
-// owner. Both owners crash, so that their successors have to replay the journal.
+// startEdge runs the current Caddy or that of the last release, with the nodes as the owner of the room demo.
+func (c *mixedNodes) startEdge(e *edge, version, site string) {
+	c.t.Helper()
+	if version == "released" {
+		e.startReleased(testkit.LastRelease, c.global(e, "edge"), site)
+	} else {
+		e.mustLoad(c.global(e, "edge"), site)
+	}
+}
+
+// TestRoomMovesBetweenReleasedAndCurrentNodes runs an edge of each version through an upgrade and a rollback of the
+// room's owner. Both owners crash, so that their successors have to replay the journal.
 func TestRoomMovesBetweenReleasedAndCurrentNodes(t *testing.T) {
-	c, e := newMixedNodes(t, 2), newEdge(t)
-	old := c.startReleased(0)
-	e.mustLoad(c.global(e, "edge"), shared)
+	t.Parallel()
+	for _, version := range []string{"current", "released"} {
+		t.Run(version+" edge", func(t *testing.T) {
+			t.Parallel()
+			checkRoomMoves(t, version)
+		})
+	}
+}
+
+func checkRoomMoves(t *testing.T, version string) {
+	c, e := newMixedNodes(t, 2), newChildEdge(t)
+	crashReleased := c.startReleased(0)
+	c.startEdge(e, version, shared)
+	c.migrate()
 
 	// visit takes one visitor through a whole visit, and leaves a second one inside.
 	var inside []*fan
@@ -188,12 +205,55 @@ func TestRoomMovesBetweenReleasedAndCurrentNodes(t *testing.T) {
 	}
 	visit("the released owner")
 
-	old.kill()
+	crashReleased()
 	c.start(1)
 	current := c.ownerOf(e, "demo")
 	visit("the current owner")
 
-	current.Crash()
+	c.crash(current)
 	c.startReleased(0)
 	visit("the released owner after the rollback")
+}
+
+// The options queue, renew and release work with an edge of one version and an owner of the other. An owner of the
+// edge's version then takes over the room, with its direct admissions.
+func TestAnySiteAcrossVersions(t *testing.T) {
+	t.Parallel()
+	for _, version := range []string{"current", "released"} {
+		t.Run(version+" edge", func(t *testing.T) {
+			t.Parallel()
+			c, s := newMixedNodes(t, 2), prepareAnySite(t)
+			c.migrate()
+			var takeOver func()
+			if version == "current" {
+				crash := c.startReleased(0)
+				takeOver = func() { crash(); c.start(1) }
+			} else {
+				c.start(0)
+				takeOver = func() { c.crash(c.ownerOf(s.edge, "demo")); c.startReleased(1) }
+			}
+			c.startEdge(s.edge, version, s.config("pass 10m;grace 1s;queue when_full;renew auto;release /buy/thanks"))
+			// A visitor gets a place when the owner confirms the pass, and loses it when the owner frees the slot.
+			finishVisit := func(f *fan) {
+				t.Helper()
+				s.until("the owner has confirmed the pass", func() bool {
+					return f.get("/buy/style.css").fromSite() && f.cookie("wr_demo_place") != ""
+				})
+				s.until("the owner has freed the slot", func() bool {
+					wantSite(t, f.get("/buy/thanks"))
+					return f.cookie("wr_demo_place") == ""
+				})
+				wantSite(t, f.get("/buy/thanks"))
+			}
+			arrive := func() *fan {
+				f := s.browser()
+				s.until("the visitor is admitted without a claim", func() bool { return f.get("/buy/").fromSite() })
+				return f
+			}
+			finishVisit(arrive())
+			second := arrive()
+			takeOver()
+			finishVisit(second)
+		})
+	}
 }

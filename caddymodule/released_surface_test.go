@@ -1,3 +1,5 @@
+//go:build compat
+
 package caddymodule
 
 import (
@@ -93,10 +95,10 @@ func commandLine(t *testing.T, stockd string) (offered surface, required map[str
 
 func TestReleasedCommandsFlagsAndSettingsRemain(t *testing.T) {
 	t.Parallel()
-	released, requiredBefore := commandLine(t, releasedFile(t, "stockd"))
+	released, requiredBefore := commandLine(t, testkit.Released(t, testkit.LastRelease, "stockd"))
 	current, required := commandLine(t, testkit.Stockd(t))
 	checkSuperset(t, released, current, "event codes create --count=", `gate fetch --out="gate.json"`, "gate check -f",
-		"serve $STOCKD_ROOM_KEYS", "setting mail_templates")
+		"serve $STOCKD_ROOM_KEYS", "setting mail_templates", "till deposit --reference=")
 	for command, before := range requiredBefore {
 		for _, word := range required[command] {
 			i := slices.Index(before, word)
@@ -152,6 +154,6 @@ func TestReleasedAPIRemains(t *testing.T) {
 		s.addContract("components", root["components"])
 		return s
 	}
-	checkSuperset(t, contract(releasedFile(t, "stockd")), contract(testkit.Stockd(t)),
+	checkSuperset(t, contract(testkit.Released(t, testkit.LastRelease, "stockd")), contract(testkit.Stockd(t)),
 		"paths /v1/charts post operationId: importChart", "components schemas NewEvent properties description type: string")
 }

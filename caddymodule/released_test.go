@@ -1,3 +1,5 @@
+//go:build compat
+
 package caddymodule
 
 import (
@@ -10,24 +12,28 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
 	"ticketrush/internal/testkit"
+	"ticketrush/internal/testkit/ledgertest"
 )
 
 // released is a directory with a release's files and commands, as its manual showed them, copied from
 // testdata/released. Only ports, paths and secrets differ.
 type released struct {
 	*edge
-	env         []string
-	localValues *strings.Replacer // replaces the manual's addresses and paths with local ones
+	dsn          string
+	env          []string
+	localValues  *strings.Replacer // replaces the manual's addresses and paths with local ones
+	manualValues *strings.Replacer // reverses that
 }
 
-// newReleased writes the files, starts Postgres and installs a stockd program.
+// newReleased writes the files, creates an empty database and installs a stockd program.
 func newReleased(t *testing.T, stockd string) *released {
 	t.Helper()
-	r := &released{edge: newEdge(t)}
+	r := &released{edge: newChildEdge(t), dsn: ledgertest.EmptyDurable(t).DSN}
 	r.install(stockd)
 	addresses := []string{"/etc/ticketrush", r.dir}
 	for _, node := range []string{"10.0.0.11", "10.0.0.12", "10.0.0.13"} {
@@ -36,11 +42,13 @@ func newReleased(t *testing.T, stockd string) *released {
 		}
 	}
 	r.localValues = strings.NewReplacer(addresses...)
+	slices.Reverse(addresses)
+	r.manualValues = strings.NewReplacer(addresses...)
 	for _, name := range []string{"stockd.toml", "hall.json", "concert.json"} {
 		r.write(name, r.localValues.Replace(read(t, "testdata/released/"+name)))
 	}
-	r.write("postgres.dsn", startPostgres(t))
-	r.env = append(os.Environ(), "STOCKD_SANDBOX=true")
+	r.write("postgres.dsn", r.dsn)
+	r.env = append(os.Environ(), "STOCKD_SANDBOX=true", "STOCKD_BALANCE_AFTER=100ms", "STOCKD_SESSION_TTL=1m")
 	return r
 }
 
@@ -91,16 +99,12 @@ func (r *released) startEdge() {
 		fmt.Fprint(w, "the shop, room "+req.Header.Get("X-Wr-Room"))
 	}))
 	r.t.Cleanup(site.Close)
-	for name, value := range map[string]string{
+	r.loadDemo(expandVariables(read(r.t, "testdata/released/Caddyfile"), map[string]string{
 		"HTTP_PORT": fmt.Sprint(port), "HTTPS_PORT": fmt.Sprint(freePort(r.t)), "CADDY_ADMIN": "unix/" + r.admin,
 		"ROOM_KEYS_FILE": filepath.Join(r.dir, "room.keys"), "INTERNAL_KEY_FILE": filepath.Join(r.dir, "internal.key"),
-		"SITE":          strings.TrimPrefix(site.URL, "http://"),
-		"STOCKD_NODES":  r.localValues.Replace("http://10.0.0.11:7301 http://10.0.0.12:7301"),
-		"XDG_DATA_HOME": r.dir, "XDG_CONFIG_HOME": r.dir,
-	} {
-		r.t.Setenv(name, value)
-	}
-	r.loadDemo([]byte(read(r.t, "testdata/released/Caddyfile")))
+		"SITE":         strings.TrimPrefix(site.URL, "http://"),
+		"STOCKD_NODES": r.localValues.Replace("http://10.0.0.11:7301 http://10.0.0.12:7301"),
+	}))
 	r.waitForRoom()
 }
 
@@ -154,6 +158,7 @@ func (f *fan) buy() string {
 // TestFirstReleaseSetupStillWorks sets up nodes, an edge and an event with the files and commands of the first release.
 // It then buys a ticket, changes the running room, and scans the ticket at the gate.
 func TestFirstReleaseSetupStillWorks(t *testing.T) {
+	t.Parallel()
 	r := newReleased(t, testkit.Stockd(t))
 	key := regexp.MustCompile(`trk_\S+`).FindString(r.shell("steps.sh"))
 	r.env = append(r.env, "STOCKD_API_KEY="+key, "STOCKD_URL="+r.localValues.Replace("http://10.0.0.11:7101"))

@@ -1,12 +1,9 @@
 package ledger_test
 
 import (
-	"archive/zip"
 	"bytes"
 	"encoding/csv"
 	"fmt"
-	"io/fs"
-	"os/exec"
 	"slices"
 	"strconv"
 	"strings"
@@ -215,61 +212,5 @@ func TestRecognitionCorrectsAFailedCapture(t *testing.T) {
 	x.recognise()
 	if got := x.queryInt(`SELECT recognised FROM ledger.v_organisers`); got != 10000 {
 		t.Errorf("%d is recognised, want 10000", got)
-	}
-}
-
-// installReleasedFunctions replaces the functions of a file with those of the last release, until the next migration.
-func (x *trade) installReleasedFunctions(file string) {
-	x.t.Helper()
-	path, err := exec.CommandContext(x.t.Context(), "../scripts/released.sh", "source").Output()
-	if err != nil {
-		x.t.Fatal(err)
-	}
-	source, err := zip.OpenReader(strings.TrimSpace(string(path)))
-	if err != nil {
-		x.t.Fatal(err)
-	}
-	defer source.Close()
-	text, err := fs.ReadFile(source, "ledger/functions/"+file)
-	if err != nil {
-		x.t.Fatal(err)
-	}
-	x.exec(string(text))
-	x.exec(`DELETE FROM ledger.function_sets`)
-}
-
-func TestMigrationReversesStoredChargebacks(t *testing.T) {
-	t.Parallel()
-	for name, c := range map[string]struct {
-		end      func(*trade)
-		breaks   []string
-		balances string
-	}{
-		"on sale":    {func(*trade) {}, []string{"chargebacks"}, "1100=5300 2400=-5000 2410=-300"},
-		"cancelled":  {(*trade).cancelEvent, []string{"chargebacks", "deferred"}, "1100=5300 2400=-5000 2410=-300"},
-		"recognised": {(*trade).recognise, []string{"chargebacks"}, "1100=5300 2200=-5000 4100=-300"},
-	} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			dsn := database(t).DSN
-			x := newCloserAt(t, dsn)
-			x.installReleasedFunctions("dispute.sql")
-			_, ref := x.sale(2, 0)
-			x.sale(1, 0)
-			x.disputeEvent(ref, "a", "lost", 10600, 1)
-			c.end(x.trade)
-			x.wantBreaks(c.breaks...)
-			if _, _, err := x.close("the release does not have these checks"); err != nil {
-				t.Fatal(err)
-			}
-			for range 2 {
-				if _, err := ledger.Migrate(t.Context(), dsn); err != nil {
-					t.Fatal(err)
-				}
-				x.wantBalances(c.balances)
-			}
-			x.wantSales(5300) // reconcile also verifies the signed day
-			x.mustClose()
-		})
 	}
 }

@@ -16,6 +16,7 @@ import (
 	signednote "golang.org/x/mod/sumdb/note"
 
 	"ticketrush/internal/testkit"
+	"ticketrush/internal/testkit/ledgertest"
 	"ticketrush/ledger"
 	"ticketrush/ledger/finance"
 	"ticketrush/ledger/pgdev"
@@ -48,16 +49,6 @@ func restoreOldLedger(t *testing.T, dsn, dump string) *oldLedger {
 	return o
 }
 
-// durableDatabase returns an empty database on a server with fsync, which stockd requires, and with the ledger's roles.
-func durableDatabase(t *testing.T) string {
-	t.Helper()
-	server := testkit.StartPostgres(t, pgdev.Options{Durable: true})
-	for _, role := range []string{"stockd", "checkout", "finance", "closer", "audit"} {
-		noError(t, server.Exec(t.Context(), "postgres", "CREATE ROLE ledger_"+role))
-	}
-	return server.DSN("postgres")
-}
-
 func (o *oldLedger) run(in io.Reader, program string, args ...string) []byte {
 	o.t.Helper()
 	cmd := exec.CommandContext(o.t.Context(), program, args...)
@@ -80,7 +71,7 @@ func (o *oldLedger) openDay() string {
 	return o.queryText("SELECT day::text FROM ledger.business_days WHERE closed_at IS NULL")
 }
 
-// closeWith adds an audit log entry as an old node would, and lets a released program close and publish the open day.
+// closeWith adds an audit log entry, and lets a released program close and publish the open day.
 func (o *oldLedger) closeWith(stockd string) {
 	o.t.Helper()
 	o.queryText(insertAudit + " RETURNING actor")
@@ -99,14 +90,8 @@ func TestClosedDaysOfReleasesVerify(t *testing.T) {
 	for release, schema := range map[string]string{"df72658": "00014", "548a8fb": "00031"} {
 		t.Run(release, func(t *testing.T) {
 			t.Parallel()
-			database(t) // creates the server's roles, which a dump does not contain
-			o := restoreOldLedger(t, testkit.EmptyDatabase(t).DSN, "testdata/closed/"+schema+".sql.gz")
-			old, err := os.ReadFile("testdata/closed/" + schema + ".jsonl")
-			noError(t, errors.Join(err, os.WriteFile(o.log, old, 0o600)))
-			c := o.migrate()
-			if n, err := c.desk.CheckPublished(t.Context(), old, c.public); err != nil || n != 2 {
-				t.Fatalf("%d checkpoints, %v", n, err)
-			}
+			c := restoreClosed(t, schema)
+			old := c.published()
 			c.wantClean()
 			if _, err := c.roundTripProof(c.desk.Prove(t.Context(), 1)).Verify(c.public); err != nil {
 				t.Error(err)
@@ -142,29 +127,18 @@ func (o *oldLedger) migrate() *closer {
 	return c
 }
 
-// During an upgrade, the last release verifies new checkpoints and may sign a day between two new ones.
-func TestLastReleaseSharesThePublishedFile(t *testing.T) {
+// After the migration, the program of schema 31 has signed a day without its other rows. The next signature covers them.
+//
+// The files were stored with FREEZE_SCHEMA=00031, and FREEZE_CLOSED with the programs of schemas 55 and 31.
+func TestDayThatAnOlderProgramSignedAfterTheMigration(t *testing.T) {
 	testkit.NeedPostgres(t)
 	t.Parallel()
-	path, err := exec.CommandContext(t.Context(), "../scripts/released.sh", "stockd").Output()
-	noError(t, err)
-	stockd := strings.TrimSpace(string(path))
-	o := restoreOldLedger(t, durableDatabase(t), "testdata/released/00031.sql.gz")
-	c := o.migrate()
-	c.mustClose()
-	c.publish()
-	o.closeWith(stockd)
+	c := restoreClosed(t, "00031-mixed")
 	c.wantSigned("after an old checkpoint")
-	c.clock, err = time.Parse(time.DateOnly, o.openDay())
-	noError(t, err)
 	day := c.mustClose().Day
 	c.publish()
 	c.wantSigned("after a new checkpoint")
-	if out := o.run(nil, stockd, "prove", "--published", o.log, "--key", "key.pub"); !bytes.Contains(out,
-		[]byte("3 checkpoints")) {
-		t.Errorf("%s", out)
-	}
-	o.run(nil, stockd, "reconcile")
+	c.wantClean()
 	c.bypassTriggers("DELETE FROM ledger.audit_log WHERE signing_day IS NOT NULL")
 	c.wantSigned("without the entry of the old day", "audit_log of day "+day)
 	if r := c.reconcile(reconcile.Options{}); r.OK {
@@ -172,11 +146,34 @@ func TestLastReleaseSharesThePublishedFile(t *testing.T) {
 	}
 }
 
-// freezeClosed stores a released ledger after its own program has closed two days.
-func freezeClosed(t *testing.T, stockd, schema string) {
-	o := restoreOldLedger(t, durableDatabase(t), "testdata/released/"+schema+".sql.gz")
-	o.closeWith(stockd)
-	o.closeWith(stockd)
+// restoreClosed migrates a stored ledger with two closed days, and checks its published file.
+func restoreClosed(t *testing.T, name string) *closer {
+	t.Helper()
+	database(t) // creates the server's roles, which a dump does not contain
+	o := restoreOldLedger(t, testkit.EmptyDatabase(t).DSN, "testdata/closed/"+name+".sql.gz")
+	published, err := os.ReadFile("testdata/closed/" + name + ".jsonl")
+	noError(t, errors.Join(err, os.WriteFile(o.log, published, 0o600)))
+	c := o.migrate()
+	if n, err := c.desk.CheckPublished(t.Context(), published, c.public); err != nil || n != 2 {
+		t.Fatalf("%d checkpoints, %v", n, err)
+	}
+	return c
+}
+
+// freezeClosed stores a released ledger after its own program has closed two days. With a list of two programs, the
+// first migrates the ledger and closes a day, and the second closes the next.
+func freezeClosed(t *testing.T, programs, schema string) {
+	o := restoreOldLedger(t, ledgertest.EmptyDurable(t).DSN, "testdata/released/"+schema+".sql.gz")
+	first, second, mixed := strings.Cut(programs, ":")
+	if mixed {
+		o.run(nil, first, "migrate")
+		o.run(nil, first, "close-day", "--day", o.openDay(), "--key", "key", "--publish", o.log)
+		o.closeWith(second)
+		schema += "-mixed"
+	} else {
+		o.closeWith(first)
+		o.closeWith(first)
+	}
 	tool, err := pgdev.Tool("pg_dump")
 	noError(t, err)
 	dump := o.run(nil, tool, "--no-owner", "--no-privileges", "--dbname="+o.dsn)

@@ -1,7 +1,6 @@
 package command
 
 import (
-	"os/exec"
 	"strings"
 	"testing"
 	"time"
@@ -37,7 +36,7 @@ func TestCodesFromBeforeFailover(t *testing.T) {
 	n.start()
 	defer n.shutdown()
 	n.putOnSaleAt("0", time.Now().Add(time.Hour).UTC().Format(time.RFC3339))
-	stored, neighbour := n.freeTicket(t, "N-1-1"), n.freeTicket(t, "N-1-2")
+	stored := n.freeTicket(t, "N-1-1")
 	ring, err := pass.LoadKeyring(n.file("secrets"))
 	if err != nil {
 		t.Fatal(err)
@@ -68,27 +67,24 @@ func TestCodesFromBeforeFailover(t *testing.T) {
 		t.Errorf("reconcile: exit code %d\n%s%s", exit, out, errs)
 	}
 
-	check := func(codes ...string) []string {
-		return append([]string{"gate", "check", "--gate", "g", "--bundle", n.file("bundle"), "--log", n.file("log")},
-			codes...)
-	}
-	wantResults := func(label, out, want string) {
-		t.Helper()
-		var results []string
-		for line := range strings.Lines(out) {
-			results = append(results, strings.Fields(line)[1])
-		}
-		if got := strings.Join(results, " "); got != want {
-			t.Errorf("%s: %s, want %s\n%s", label, got, want, out)
-		}
-	}
-	_, out, errs := stockd(t, check(lost, earlier, stored)...)
-	wantResults("offline", out+errs, "unlisted ok again")
+	_, out, errs := stockd(t, n.gateCheck(lost, earlier, stored)...)
+	wantGateResults(t, "offline", out+errs, "unlisted ok again")
+}
 
-	// The released gate continues with the same bundle and log, and then the current one again.
-	text, _ := exec.CommandContext(t.Context(), releasedStockd(t),
-		check(stored, neighbour)...).CombinedOutput() // exits with 1 because of the amber result
-	wantResults("released gate", string(text), "again ok")
-	_, out, _ = stockd(t, check(neighbour)...)
-	wantResults("after the released gate", out, "again")
+// gateCheck returns the arguments with which an offline gate scans codes.
+func (n *testNode) gateCheck(codes ...string) []string {
+	return append([]string{"gate", "check", "--gate", "g", "--bundle", n.file("bundle"), "--log", n.file("log")},
+		codes...)
+}
+
+// wantGateResults checks the result in each line of a gate's output.
+func wantGateResults(t *testing.T, label, out, want string) {
+	t.Helper()
+	var results []string
+	for line := range strings.Lines(out) {
+		results = append(results, strings.Fields(line)[1])
+	}
+	if got := strings.Join(results, " "); got != want {
+		t.Errorf("%s: %s, want %s\n%s", label, got, want, out)
+	}
 }

@@ -1,63 +1,23 @@
+//go:build compat
+
 package command
 
 import (
-	"bytes"
-	"context"
 	"encoding/json"
-	"net/http"
 	"os"
-	"os/exec"
+	"regexp"
 	"strings"
-	"sync"
-	"syscall"
 	"testing"
 
 	"ticketrush/client/shop"
-	"ticketrush/internal/testkit"
 	"ticketrush/ledger"
 	"ticketrush/stockd/command/failure"
 )
 
-// releasedStockd returns the path of the last release's program. The first call in a checkout builds it.
-func releasedStockd(t *testing.T) string {
-	t.Helper()
-	testkit.SkipIfShort(t, "builds the last release")
-	cmd := exec.CommandContext(t.Context(), "../../scripts/released.sh", "stockd")
-	cmd.Stderr = t.Output()
-	path, err := cmd.Output()
-	check(t, err)
-	return strings.TrimSpace(string(path))
-}
-
-// startReleased runs the node as a process of the last release. stop fails the test if the process has crashed.
-func (n *testNode) startReleased(t *testing.T) (stop func()) {
-	t.Helper()
-	var log bytes.Buffer
-	cmd := exec.CommandContext(context.WithoutCancel(t.Context()), releasedStockd(t), "serve", "--config", n.config)
-	cmd.Stderr = &log
-	check(t, cmd.Start())
-	stop = sync.OnceFunc(func() {
-		_ = cmd.Process.Signal(syscall.SIGTERM) // Wait reports a process that has already failed
-		if err := cmd.Wait(); err != nil {
-			t.Errorf("the released node exited with %v", err)
-		}
-		if t.Failed() {
-			t.Logf("log of the released node:\n%s", &log)
-		}
-	})
-	t.Cleanup(stop)
-	probe := shop.New(shop.Options{URL: "http://" + n.addr[0], Retry: shop.Once})
-	wait(t, "the released node is ready", func() bool {
-		_, _, err := probe.Do(t.Context(), shop.Call{Method: http.MethodGet, Path: "/readyz"})
-		return err == nil
-	})
-	return stop
-}
-
-// The last release has no code for the halt or the quarantine, so only the SQL functions enforce them.
+// A node of the last release halts, reports and obeys the quarantine with this version's SQL functions and commands.
 func TestReleasedNodeObeysHaltAndQuarantine(t *testing.T) {
-	ctx, n := t.Context(), newMigratedNode(t)
-	n.addSettings("sandbox = true\n")
+	t.Parallel()
+	ctx, n := t.Context(), newMigratedNode(t, ledger.FormatLevel)
 	db, err := ledger.Open(ctx, n.dsn, ledger.Options{})
 	check(t, err)
 	defer db.Close()
@@ -87,10 +47,10 @@ func TestReleasedNodeObeysHaltAndQuarantine(t *testing.T) {
 	api := shop.New(options)
 	options.Retry = shop.Once
 	once := shop.New(options)
-	wantRetryable := func(err error, kind string) {
+	wantProblem := func(err error, kind string) {
 		t.Helper()
-		if _, retry := shop.Retry(shop.Answer{Err: err}); !retry || !shop.Is(err, kind) {
-			t.Errorf("got %v, want the retryable error %s", err, kind)
+		if !shop.Is(err, kind) {
+			t.Errorf("got %v, want %s", err, kind)
 		}
 	}
 	hold := func(c *shop.Client, number int) (shop.Hold, error) {
@@ -124,7 +84,7 @@ func TestReleasedNodeObeysHaltAndQuarantine(t *testing.T) {
 		awaitTicket(o)
 	}
 
-	stop := n.startReleased(t)
+	n.startReleased(t)
 	chart, err := api.ImportChart(ctx, []byte(runbookChart), nil)
 	check(t, err)
 	_, err = api.CreateEvent(ctx, json.RawMessage(`{"slug": "spring-tour", "name": "Tour", "chart": "`+chart.ID+`",
@@ -144,51 +104,48 @@ func TestReleasedNodeObeysHaltAndQuarantine(t *testing.T) {
 	_, err = api.Press(ctx, payment, "success")
 	check(t, err)
 	wait(t, "the payment event is deferred", func() bool { return count("ledger.deferred_payment_events") > 0 })
-	_, err = hold(once, 5)
-	wantRetryable(err, "limit-busy")
+	wait(t, "the node reports the halt", func() bool {
+		_, err := hold(once, 5)
+		if err == nil {
+			t.Fatal("a hold was granted during the halt")
+		}
+		return shop.Is(err, "ledger-halted")
+	})
 	_, err = once.Order(ctx, held, shop.Buyer{Email: "ada@example.org"})
-	wantRetryable(err, "key-in-flight")
+	wantProblem(err, "ledger-halted")
 	_, err = once.Pay(ctx, ordered, "sandbox", "/")
-	wantRetryable(err, "ledger-unavailable")
+	wantProblem(err, "ledger-halted")
 	wantSold(1)
 
-	// Another node recorded seats 3 and 7 as sold. The released node cannot send a loss report, so it must be stopped.
+	// Another node recorded seats 3 and 7 as sold.
 	_, err = db.SQL().ExecContext(ctx, `INSERT INTO ledger.loss_evidence(event_uid, seat, order_id, attempt, state, type,
 		hold, generation, node) SELECT e.uid, s.seat, gen_random_uuid(), 1, 3, 0, gen_random_uuid(), 1, 'n2'
 		FROM ledger.seats s JOIN ledger.events e ON e.id = s.event WHERE s.label IN ('N-1-3', 'N-1-7')`)
 	check(t, err)
-	if out := operate(failure.Missing, "restored", "--lost", "--why", "a test", "--wait", "0s"); !strings.Contains(out,
-		ledger.ErrUnreported.Error()+": n1") {
-		t.Errorf("the recovery does not name the released node:\n%s", out)
+	if out := operate(failure.Done, "restored", "--lost", "--why", "a test", "--wait", "1m"); !regexp.MustCompile(
+		`nodes that reported: +n1`).MatchString(out) {
+		t.Errorf("the released node has not reported:\n%s", out)
 	}
-	stop()
-	wantSold(1)
-	operate(failure.Done, "restored", "--lost", "--why", "a test", "--wait", "0s")
-	stop = n.startReleased(t)
-	if code, _, errs := stockd(t, "event", "open", runbookEvent, "--url", "http://"+n.addr[0], "--api-key-file",
-		n.file("api")); code != 0 {
-		t.Fatal(errs)
-	}
-	buy(order(5))
-	_, err = hold(once, 7)
-	wantRetryable(err, "limit-busy")
-	_, err = once.Hold(ctx, runbookEvent,
-		shop.HoldRequest{Best: &shop.BestAvailable{Quantity: 2}}) // only 6 and 7 are adjacent
-	wantRetryable(err, "limit-busy")
-	if _, err = api.Pay(ctx, ordered, "sandbox", "/"); !shop.Is(err, "illegal-transition") {
-		t.Errorf("payment for a quarantined seat whose hold survived: got %v, want illegal-transition", err)
-	}
+	wait(t, "the event is open again", func() bool {
+		stockd(t, "event", "open", runbookEvent, "--url", "http://"+n.addr[0], "--api-key-file", n.file("api"))
+		held, err = hold(once, 5)
+		return err == nil
+	})
+	awaitTicket(paying) // its payment event was deferred during the halt
 	wantSold(2)
+	_, err = hold(api, 7)
+	wantProblem(err, "seat-taken")
+	_, err = api.Pay(ctx, ordered, "sandbox", "/") // its hold has survived, but its seat is in quarantine
+	wantProblem(err, "illegal-transition")
 
 	operate(failure.Done, "recovery", "release", "--sold", "N-1-7")
-	buy(order(7))
+	wait(t, "the seat is free", func() bool {
+		held, err = hold(once, 7)
+		return err == nil
+	})
+	freed, err := api.Order(ctx, held, shop.Buyer{Email: "ada@example.org"})
+	check(t, err)
+	buy(freed)
 	wantSold(3)
-
-	// Only a current node applies the payment event that was deferred during the halt.
-	stop()
-	n.start()
-	defer n.shutdown()
-	awaitTicket(paying)
-	wantSold(4)
 	operate(failure.Done, "reconcile")
 }

@@ -8,7 +8,6 @@ import (
 	"net/http/httptest"
 	"net/http/httputil"
 	"net/url"
-	"os/exec"
 	"path"
 	"slices"
 	"strings"
@@ -18,6 +17,8 @@ import (
 	"testing/fstest"
 
 	"github.com/chromedp/chromedp"
+
+	"ticketrush/internal/testkit"
 )
 
 // bundle is the file with the waiting page's scripts and English messages.
@@ -26,16 +27,6 @@ const bundle = "bundle.en.js"
 // importModule returns a JavaScript expression that imports a separate copy of one of the bundle's modules.
 func importModule(name string) string {
 	return `import(new URL('` + name + `', document.querySelector('#wr-bundle').src))`
-}
-
-// releasedFile returns the path of a file of the last release; see scripts/released.sh.
-func releasedFile(t *testing.T, name string) string {
-	t.Helper()
-	out, err := exec.CommandContext(t.Context(), "../../scripts/released.sh", name).Output()
-	if err != nil {
-		t.Fatalf("scripts/released.sh %s: %v", name, err)
-	}
-	return strings.TrimSpace(string(out))
 }
 
 // balancer is a proxy in front of edges that serves HTTP/2 over TLS. It records all requests, including those that a
@@ -168,7 +159,7 @@ func TestRoomUnderSecondPolicy(t *testing.T) {
 // TestPageDuringRollingUpgrade loads the document from an edge of one version, and sends the other requests to an edge
 // of the other. The scripts must run without a reload.
 func TestPageDuringRollingUpgrade(t *testing.T) {
-	chromium, released := startChromiumForBalancer(t), releasedFile(t, "caddy")
+	chromium, released := startChromiumForBalancer(t), testkit.Released(t, testkit.LastRelease, "caddy")
 	for name, c := range map[string]struct {
 		fromReleased bool   // the released edge serves the document
 		sameEdge     string // files that come from the document's edge

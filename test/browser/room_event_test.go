@@ -14,6 +14,8 @@ import (
 
 	"github.com/chromedp/chromedp"
 	"github.com/chromedp/chromedp/kb"
+
+	"ticketrush/internal/testkit"
 )
 
 const northernLights = `about "Northern Lights" {
@@ -116,7 +118,12 @@ func TestRoomWithReleasedPageOverrides(t *testing.T) {
 
 // TestRoomWithLastReleasePageOverrides does the same with the last release's page.
 func TestRoomWithLastReleasePageOverrides(t *testing.T) {
-	checkPageOverrides(t, releasedFile(t, "source"), "caddymodule/page")
+	checkPageOverrides(t, testkit.Released(t, testkit.LastRelease, "source"), "caddymodule/page")
+}
+
+// TestRoomWithSchema31PageOverrides does the same with the page of the release between those two.
+func TestRoomWithSchema31PageOverrides(t *testing.T) {
+	checkPageOverrides(t, testkit.Released(t, testkit.ReleaseOfSchema31, "source"), "caddymodule/page")
 }
 
 // checkPageOverrides takes a visitor through rooms that use the page in a directory of a zip archive.

@@ -2,7 +2,7 @@
 # Boots systemd in a copy-on-write view of a Debian root. It must be process 1 of new user, mount, PID, network and
 # cgroup namespaces. All writes go to memory, and the host's files are unreachable afterwards.
 #
-#	boot.sh DEBIAN_ROOT EMPTY_DIRECTORY NEW_PACKAGE RELEASED_PACKAGE
+#	boot.sh DEBIAN_ROOT EMPTY_DIRECTORY NEW_PACKAGE RELEASED_PACKAGE PACKAGE_0.0.0
 set -eu
 [ $$ = 1 ] || { echo "$0 must run in its own namespaces" >&2 && exit 1; }
 
@@ -13,9 +13,10 @@ mkdir upper work root
 mount -t overlay overlay -o "userxattr,lowerdir=$1,upperdir=upper,workdir=work" root
 cd root
 
-touch new.deb released.deb
+touch new.deb released.deb 0.0.0.deb
 mount -o bind,ro "$3" new.deb
 mount -o bind,ro "$4" released.deb
+mount -o bind,ro "$5" 0.0.0.deb
 mount -t proc proc proc
 mount -o bind,ro proc/sys proc/sys
 mount -t sysfs -o ro sysfs sys

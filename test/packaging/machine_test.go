@@ -19,8 +19,8 @@ import (
 	"ticketrush/internal/testkit"
 )
 
-// machine is a Debian system that runs in its own namespaces. It has the packages /new.deb, /released.deb and, from
-// Debian, /caddy.deb.
+// machine is a Debian system that runs in its own namespaces. It has the packages /new.deb, /released.deb (the last
+// release), /0.0.0.deb and, from Debian, /caddy.deb.
 type machine struct {
 	t   *testing.T
 	pid int // of its systemd
@@ -39,12 +39,12 @@ func built(t *testing.T, pattern string) string {
 
 func boot(t *testing.T) *machine {
 	t.Helper()
-	root, released := os.Getenv("DEBIAN_ROOT"), os.Getenv("RELEASED_DEB")
-	if root == "" || released == "" {
-		t.Fatal("DEBIAN_ROOT or RELEASED_DEB is not set: run make test-package")
+	root, released, first := os.Getenv("DEBIAN_ROOT"), os.Getenv("RELEASED_DEB"), os.Getenv("FIRST_DEB")
+	if root == "" || released == "" || first == "" {
+		t.Fatal("DEBIAN_ROOT, RELEASED_DEB or FIRST_DEB is not set: run make test-package")
 	}
 	ids := []syscall.SysProcIDMap{{Size: 65536}}
-	cmd := exec.CommandContext(t.Context(), "./boot.sh", root, t.TempDir(), built(t, "*.deb"), released)
+	cmd := exec.CommandContext(t.Context(), "./boot.sh", root, t.TempDir(), built(t, "*.deb"), released, first)
 	cmd.Stderr = os.Stderr
 	cmd.SysProcAttr = &syscall.SysProcAttr{
 		Cloneflags: syscall.CLONE_NEWUSER | syscall.CLONE_NEWNS | syscall.CLONE_NEWPID | syscall.CLONE_NEWNET |

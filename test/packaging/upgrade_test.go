@@ -7,13 +7,44 @@ import (
 	"testing"
 )
 
+func TestUpgradeFromLastReleaseAndRollBack(t *testing.T) {
+	t.Parallel()
+	m := boot(t)
+	m.run("dpkg -i /released.deb")
+	m.startEdge("ticketrush-caddy")
+	before, certificate := m.join(), m.certificate()
+	for _, step := range []struct {
+		file      string
+		downgrade bool
+	}{{"/new.deb", false}, {"/released.deb", true}} {
+		pid := m.mainPID("ticketrush-caddy")
+		out := m.run("dpkg -i " + step.file)
+		if strings.Contains(out, "downgrading") != step.downgrade ||
+			!strings.Contains(out, "systemctl restart ticketrush-caddy") {
+			t.Errorf("%s: dpkg printed: %s", step.file, out)
+		}
+		if m.mainPID("caddy") != pid {
+			t.Errorf("%s restarted the edge", step.file)
+		}
+		m.expect("cat /etc/ticketrush/Caddyfile", strings.TrimSpace(caddyfile))
+		m.run("systemctl restart ticketrush-caddy")
+		m.expectPlaceHolds(newSocket, before)
+		m.expectContains(admin(oldSocket, ""), `"state":"paused"`)
+		if m.certificate() != certificate {
+			t.Errorf("%s changed the certificate", step.file)
+		}
+	}
+}
+
+// The remaining tests upgrade from version 0.0.0, which ran the edge as caddy.service.
+
 const addDropIn = `mkdir /etc/systemd/system/caddy.service.d
 	printf '[Service]\nEnvironment=SUFFIX=-drop-in\n' >/etc/systemd/system/caddy.service.d/override.conf`
 
 func TestUpgradeKeepsRunningEdge(t *testing.T) {
 	t.Parallel()
 	m := boot(t)
-	m.run("dpkg -i /released.deb; " + addDropIn)
+	m.run("dpkg -i /0.0.0.deb; " + addDropIn)
 	m.startEdge("caddy")
 	pid, before, certificate := m.mainPID("caddy"), m.join(), m.certificate()
 
@@ -49,7 +80,7 @@ func TestUpgradeKeepsRunningEdge(t *testing.T) {
 	m.expectPlaceHolds(newSocket, before)
 	m.expectContains(admin(newSocket, ""), `"rate":88`)
 
-	m.run(strings.Replace(manualCommands(t, "Roll back"), "OLD.deb", "/released.deb", 1))
+	m.run(strings.Replace(manualCommands(t, "Roll back"), "OLD.deb", "/0.0.0.deb", 1))
 	m.expectPlaceHolds(oldSocket, before)
 	m.expectContains(admin(oldSocket, ""), `"rate":88`)
 	m.expect(curl+"https://localhost:8443", "edge-drop-in")
@@ -60,13 +91,13 @@ func TestUpgradeKeepsRunningEdge(t *testing.T) {
 	m.await(curl + roomURL + "/claim -d '{}' -H 'Authorization: WaitingRoom " + before.Place + `' | grep '"admitted"'`)
 }
 
-// The released package removed Debian's caddy, which leaves its data, and a script that deletes /var/lib/caddy.
+// Package 0.0.0 removed Debian's caddy, which leaves its data, and a script that deletes /var/lib/caddy.
 func TestUpgradeWithRemovedDebianCaddy(t *testing.T) {
 	t.Parallel()
 	m := boot(t)
 	m.run("dpkg -i /caddy.deb")
 	m.await("test -f /var/lib/caddy/.config/caddy/autosave.json")
-	m.run("dpkg --remove caddy; dpkg -i /released.deb; systemctl unmask caddy")
+	m.run("dpkg --remove caddy; dpkg -i /0.0.0.deb; systemctl unmask caddy")
 	m.startEdge("caddy")
 	before, certificate := m.join(), m.certificate()
 
@@ -83,7 +114,7 @@ func TestUpgradeWithRemovedDebianCaddy(t *testing.T) {
 func TestUpgradeTogetherWithDebianCaddy(t *testing.T) {
 	t.Parallel()
 	m := boot(t)
-	m.run("dpkg -i /released.deb; " + addDropIn)
+	m.run("dpkg -i /0.0.0.deb; " + addDropIn)
 	m.startEdge("caddy")
 	before := m.join()
 
@@ -108,7 +139,7 @@ func TestUpgradeTogetherWithDebianCaddy(t *testing.T) {
 func TestUpgradeLeavesMaskedEdgeStopped(t *testing.T) {
 	t.Parallel()
 	m := boot(t)
-	m.run("dpkg -i /released.deb; systemctl enable caddy; systemctl mask caddy; dpkg -i /new.deb")
+	m.run("dpkg -i /0.0.0.deb; systemctl enable caddy; systemctl mask caddy; dpkg -i /new.deb")
 	m.run("systemctl start multi-user.target")
 	m.expect("systemctl is-active ticketrush-caddy || systemctl is-enabled caddy ticketrush-caddy || true",
 		"inactive\nmasked\ndisabled")

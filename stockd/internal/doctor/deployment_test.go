@@ -159,12 +159,8 @@ func (d *deployment) command(args ...string) *exec.Cmd {
 	self, err := os.Executable()
 	check(d.t, err)
 	at := slices.IndexFunc(args, func(arg string) bool { return !strings.Contains(arg, "=") })
-	path := self
-	if filepath.IsAbs(args[at]) {
-		path = args[at]
-	}
 	cmd := exec.CommandContext(d.t.Context(), "/bin/sh", slices.Concat(
-		[]string{"-c", `[ -z "$FILES" ] || ulimit -n "$FILES"; exec "$@"`, "sh", path}, args[at+1:])...)
+		[]string{"-c", `[ -z "$FILES" ] || ulimit -n "$FILES"; exec "$@"`, "sh", self}, args[at+1:])...)
 	cmd.Dir, cmd.Env = d.dir, slices.Concat(args[:at], []string{programVariable + "=" + args[at], "HOME=" + d.dir})
 	return cmd
 }
@@ -309,8 +305,7 @@ func (p *process) request(method, path string, header ...string) string {
 	return fmt.Sprint(resp.StatusCode, " ", string(body), err)
 }
 
-// startNode starts the next node, which joins the first. The arguments override settings, and the last may be the path
-// of another stockd.
+// startNode starts the next node, which joins the first. The arguments override settings.
 func (d *deployment) startNode(args ...string) *process {
 	addrs, env := d.addrs, []string{}
 	if len(d.nodes) > 0 {
@@ -318,10 +313,7 @@ func (d *deployment) startNode(args ...string) *process {
 		env = []string{fmt.Sprint("STOCKD_NODE=n", len(d.nodes)+1), "STOCKD_API_ADDR=" + addrs[0],
 			"STOCKD_INTERNAL_ADDR=" + addrs[1], "STOCKD_GOSSIP_ADDR=" + addrs[2], "STOCKD_JOIN=" + d.addrs[2]}
 	}
-	if len(args) == 0 || strings.Contains(args[len(args)-1], "=") {
-		args = append(slices.Clone(args), "stockd")
-	}
-	p := d.start(slices.Concat(env, args, []string{"serve", "--config", d.config})...)
+	p := d.start(slices.Concat(env, args, []string{"stockd", "serve", "--config", d.config})...)
 	p.addrs, d.nodes = addrs, append(d.nodes, p)
 	return p
 }

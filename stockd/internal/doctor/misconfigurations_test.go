@@ -11,15 +11,16 @@ import (
 	"net/http/httptest"
 	"net/http/httputil"
 	"net/url"
-	"os/exec"
 	"strings"
 	"sync"
 	"testing"
 	"time"
 
+	"ticketrush/client"
 	"ticketrush/client/transit"
 	"ticketrush/internal/pgtest"
 	"ticketrush/ledger"
+	"ticketrush/stockd/cluster"
 	"ticketrush/test/freeport"
 )
 
@@ -211,11 +212,12 @@ var nodeMistakes = []misconfiguration{
 		d.expect(d.doctor(), "The node has no session in this ledger", "exit code 1")
 	}},
 	{"old version after finalizing", func(d *deployment) {
-		released, err := exec.CommandContext(d.t.Context(), "../../../scripts/released.sh", "stockd").Output()
-		check(d.t, err)
 		d.withLedger().node()
-		d.write("stockd.toml", strings.Replace(d.read("stockd.toml"), "postgres_connections = 4", "", 1))
-		d.startNode(strings.TrimSpace(string(released))).awaitLog("upgrade stockd on that node")
+		addrs := freeport.Addrs(3)
+		old, err := cluster.Start(cluster.Config{Self: client.Node{ID: "n2", API: addrs[0], Internal: addrs[1]},
+			FormatLevel: 1, Bind: addrs[2], Join: d.addrs[2:], SuspectFor: time.Minute})
+		check(d.t, err)
+		defer old.Close()
 		d.nodes[0].awaitLog("members=2")
 		d.expect(d.doctor(), "error (versions): node n2", "Upgrade stockd on that node", "exit code 1")
 		d.run("STOCKD_POSTGRES="+pgtest.DSN(d.name, d.server.Addr()), "stockd", "apikey", "create", "ops", "--person",

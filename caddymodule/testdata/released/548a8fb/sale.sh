@@ -1,6 +1,6 @@
-# Run by the last release: a sale that leaves charts, sale codes, tickets, gate files, exports and checkpoints.
+# Run by a release: a sale that leaves charts, sale codes, tickets, gate files, exports and checkpoints.
 printf '%s\n' 'section;row;seat;category;capacity' 'N;1;'{1..4}';A;' 'N;2;'{1..4}';A;' 'Floor;;;Standing;20' >hall.csv
-bin/stockd event create hall.csv --slug gala --name Gala --starts-at "$(($(date +%Y) + 2))-07-24 20:00" \
+bin/stockd event create hall.csv --slug gala --name Gala --starts-at "2090-07-24 20:00" \
 	--time-zone Europe/Berlin --currency EUR --price A=50 --price Standing=20+1.50 --open
 bin/stockd event import hall.json | cut -d' ' -f1 >chart.id
 bin/stockd event change gala --add-type member --price A/member=45.00 --access member=code

@@ -1,10 +1,10 @@
-# Run by the last release: key files and the ledger.
+# Run by a release: key files and the ledger.
 for name in room secrets; do bin/stockd keys new --out $name.keys; done
 bin/stockd keys rotate secrets.keys --out new.keys && mv new.keys secrets.keys
 bin/stockd keys internal --out internal.key
 bin/stockd keys gossip --out gossip.key
-bin/stockd keys authority --out ca.key
-bin/stockd keys certificate ca.key 127.0.0.1 --out n1.pem
+bin/stockd keys authority --out ca.key --days 36500
+bin/stockd keys certificate ca.key 127.0.0.1 --out n1.pem --days 36000
 bin/stockd keys closer --out closer.key
 bin/stockd mail templates mails
 bin/stockd migrate
