@@ -52,10 +52,6 @@ func TestPostponeShiftsEndTimes(t *testing.T) {
 		t.Errorf("explicit times became %+v", e)
 	}
 	postpone(told, true)
-	if again := b.queryInt(`SELECT ledger.event_postpone($1, $2, NULL)`, b.event, summer); again != 0 ||
-		!read().EndsAt.Equal(summer.Add(8*time.Hour)) {
-		t.Errorf("a node of an earlier version postpones: %d, %+v", again, read())
-	}
 }
 
 // Units get their area's category when they are held. The report also finds the area of units stored without one.

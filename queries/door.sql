@@ -34,8 +34,8 @@ SELECT @event::int, @rehearsal::boolean, unnest(@ids::uuid[]), unnest(@tickets::
 INSERT INTO ledger.door_undos(rehearsal, scan, ticket)
 SELECT @rehearsal::boolean, unnest(@scans::uuid[]), unnest(@tickets::uuid[]) ON CONFLICT DO NOTHING;
 
--- Writes entries and rejected repeats as the previous release does, whose nodes read only this table. A retry of an
--- online scan has another time, so it is recognized by its request. The ticket of a restored scan may be lost.
+-- Writes entries and rejected repeats, which ledger.checked_in reads. A retry of an online scan has another time, so it
+-- is recognized by its request. The ticket of a restored scan may be lost.
 -- name: CheckinsInsert :exec
 INSERT INTO ledger.checkins(ticket, gate, at, offline, again, api_key, request)
 SELECT s.ticket, s.gate, s.at, s.offline, s.again, s.api_key, CASE WHEN NOT s.offline THEN s.id END

@@ -12,8 +12,8 @@
 //     is recorded even if the seat is not inside, because its entry may still be uploaded.
 //  5. An undo is permanent. No retry, upload or restoration brings the scan back.
 //  6. A rehearsal has scans of its own, which nothing else reads.
-//  7. Each real entry is also a row of ledger.checkins, which is all that nodes of the previous release read. They show
-//     amber for a re-entry, but never admit twice. A trigger copies their own entries into the history.
+//  7. Each real entry is also a row of ledger.checkins, which refunds and orders read. A trigger copies rows that are
+//     written only there into the history.
 //  8. Before a result is returned, the seat's latest scans are in the [Memory] of all reachable nodes. If Postgres
 //     loses commits, the next scan of the seat or [Door.Worker] writes them again. Exits and undos are remembered like
 //     entries, so a restored history has them too.

@@ -85,8 +85,8 @@ type CheckinsInsertParams struct {
 	Keys    []uuid.UUID
 }
 
-// Writes entries and rejected repeats as the previous release does, whose nodes read only this table. A retry of an
-// online scan has another time, so it is recognized by its request. The ticket of a restored scan may be lost.
+// Writes entries and rejected repeats, which ledger.checked_in reads. A retry of an online scan has another time, so it
+// is recognized by its request. The ticket of a restored scan may be lost.
 func (q *Queries) CheckinsInsert(ctx context.Context, arg CheckinsInsertParams) error {
 	_, err := q.db.ExecContext(ctx, CheckinsInsert,
 		pq.Array(arg.Ids),

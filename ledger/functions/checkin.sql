@@ -38,7 +38,7 @@ CREATE OR REPLACE FUNCTION ledger.checkin_scan_id(p_ticket uuid, p_gate text, p_
     SELECT left(encode(sha256(uuid_send(p_ticket) || timestamptz_send(p_at) || textsend(p_gate)), 'hex'), 32)::uuid
 $$;
 
--- Copies an entry into door_scans. Nodes of the previous release write only checkins.
+-- Copies an entry into door_scans if its writer has not. Releases up to schema 31 wrote only checkins.
 CREATE OR REPLACE FUNCTION ledger.checkin_copy() RETURNS trigger LANGUAGE plpgsql AS $$
 BEGIN
     INSERT INTO ledger.door_scans(event, id, ticket, seat, type, rehearsal, exit, offline, gate, at, api_key)

@@ -19,12 +19,6 @@ BEGIN
     RETURN 0;
 END $$;
 
--- Postpones an event. Kept for nodes of earlier versions.
-CREATE OR REPLACE FUNCTION ledger.event_postpone(p_event int, p_starts_at timestamptz, p_refunds_until timestamptz)
-    RETURNS int LANGUAGE sql AS $$
-    SELECT ledger.event_move(p_event, p_starts_at, p_refunds_until, NULL, NULL);
-$$;
-
 -- Moves an event to another date. Unless given, its end and its end of sale shift by the same amount as the start.
 -- p_refunds_until is the deadline for self-service refunds; null keeps it. An earlier deadline starts new terms, so
 -- existing buyers keep theirs. Returns 0 moved, 1 unchanged, -1 no such event, 2 cancelled, 3 its revenue is already
@@ -61,13 +55,6 @@ BEGIN
     INSERT INTO ledger.mail_notices(event, kind, former_start, message)
         SELECT p_event, 'postponed', e.starts_at, p_message WHERE p_starts_at <> e.starts_at AND ledger.mail_on();
     RETURN 0;
-END $$;
-
--- Nodes of the previous release call this in place of event_reschedule.
-CREATE OR REPLACE FUNCTION ledger.event_move(p_event int, p_starts_at timestamptz, p_refunds_until timestamptz,
-    p_ends_at timestamptz, p_sales_until timestamptz) RETURNS int LANGUAGE plpgsql AS $$
-BEGIN
-    RETURN ledger.event_reschedule(p_event, p_starts_at, p_refunds_until, p_ends_at, p_sales_until, '');
 END $$;
 
 -- Decides the refunds of the next orders of a cancelled event, by ID after p_after, and returns the last ID. Returns

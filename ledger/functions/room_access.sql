@@ -14,7 +14,8 @@ CREATE OR REPLACE FUNCTION ledger.room_claim(p_room text, p_organiser text, p_by
         WHERE p_by_operator AND NOT a.assigned AND a.organiser NOT IN ('', p_organiser)
 $$;
 
--- Older nodes do not call room_claim. An organiser's event of theirs counts as created with the organiser's key.
+-- Claims the room if the writer has not called room_claim. An organiser's event then counts as created with the
+-- organiser's key.
 CREATE OR REPLACE FUNCTION ledger.claim_event_room() RETURNS trigger LANGUAGE plpgsql AS $$
 BEGIN
     PERFORM ledger.room_claim(NEW.room, coalesce(NEW.organiser, ''), NEW.organiser IS NULL);

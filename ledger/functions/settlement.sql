@@ -128,19 +128,6 @@ BEGIN
          ORDER BY x.occurred_at, x.balance_txn, x.leg;
 END $$;
 
--- Stores and posts lines. Kept for earlier versions.
-CREATE OR REPLACE FUNCTION ledger.settlement_take(p_file bigint, l_no int[], l_txn text[], l_category text[],
-    l_ref text[], l_payout text[], l_gross bigint[], l_fee bigint[],
-    l_currency text[], l_at timestamptz[])
-        RETURNS TABLE (line_no int, balance_txn text, other_file text, other_line int)
-LANGUAGE plpgsql SECURITY DEFINER SET search_path = ledger, pg_temp AS $$
-BEGIN
-    RETURN QUERY SELECT a.line_no, a.balance_txn, a.other_file, a.other_line
-        FROM ledger.settlement_add(p_file, l_no, l_txn, l_category, l_ref, '{}', l_payout, l_gross, l_fee, l_currency,
-        '{}', '{}', l_at) a;
-    PERFORM ledger.settlement_post(p_file, l_no);
-END $$;
-
 -- Withdraws a file and reverses the postings of its lines on the open day. Lines that also occur in another file move
 -- to that file. Returns the numbers of removed and moved lines, or no row if the file is unknown or already withdrawn.
 CREATE OR REPLACE FUNCTION ledger.settlement_withdraw(p_file bigint, p_reason text, p_by text)

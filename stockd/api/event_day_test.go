@@ -214,7 +214,7 @@ func deadlineEndsWithEvent(t *testing.T, v *dayEvent) {
 	v.wantDeadline(first, moved.want(t, 200, "").string("ends_at"), 201)
 
 	// An earlier version could store a deadline after the event.
-	v.execute(`SELECT ledger.event_move(id, now() - interval '2 days', now() + interval '9 days', NULL, NULL)
+	v.execute(`SELECT ledger.event_reschedule(id, now() - interval '2 days', now() + interval '9 days', NULL, NULL, '')
 		FROM ledger.events WHERE slug = 'forward'`)
 	v.change(v.slug, fromNow(offsets{"refunds_until": 8 * fullDay})).want(t, 422, "invalid")
 	past := v.change(v.slug, `{"name":"Past"}`).want(t, 200, "")

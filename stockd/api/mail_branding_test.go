@@ -41,7 +41,7 @@ func (p mailTest) dayTickets() {
 	p.wantMails("day", 2).shows(p.t, "New time: Night", "Before: Friday, 23 July 2038, 12:00 UTC",
 		"Now: Friday, 23 July 2038, 13:00 UTC", "From the organiser: The band is late.")
 	// If a notice replaces one that was not sent, the former start is the one that the buyer knows.
-	p.execute(`SELECT ledger.event_move(e.id, t, NULL, NULL, NULL) FROM ledger.events e,
+	p.execute(`SELECT ledger.event_reschedule(e.id, t, NULL, NULL, NULL, '') FROM ledger.events e,
 		unnest('{2038-07-30 13:00Z,2038-08-06 13:00Z}'::timestamptz[]) t WHERE e.slug = '` + p.slug + `'`)
 	p.wantMails("day", 3).shows(p.t, "New date: Night", "Before: Friday, 23 July 2038, 13:00 UTC",
 		"Now: Friday, 6 August 2038", "Saturday, 7 August 2038", "!organiser")
