@@ -362,8 +362,8 @@ const workMax = 1_000_000
 
 // bookedMark encodes one flag in a place token, which has no spare bytes: that the per-address rate limiter has booked
 // a due time, the earliest time at which the place may pass the bot filter. Such a token expires at due + OpenLife +
-// bookedMark, and its Issued field holds the start of the wait. Older edges use Issued the same way but add no offset,
-// so their places count as unbooked and get a due time when they are presented here.
+// bookedMark, and its Issued field holds the start of the wait. A place from an older edge has no such offset, so it
+// counts as unbooked, and gets a due time when it is presented here.
 const bookedMark = time.Second
 
 // openExpiry returns the token expiry of a place that has not passed the bot filter yet.

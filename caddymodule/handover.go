@@ -196,7 +196,7 @@ func (h *Handler) takeOver(r *http.Request, v visit, in *input) (visit, error) {
 	if in.form {
 		v.flags |= pass.NoJS
 	}
-	if v.unsettled() { // offered by an older edge; the wait restarts on this device
+	if v.unsettled() { // an older edge stored this offer; the wait restarts on this device
 		v.since = h.keeper.Now()
 		h.keeper.Opened(v.since)
 	}

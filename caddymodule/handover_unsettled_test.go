@@ -37,7 +37,7 @@ func TestOfferSettlesAFreePlace(t *testing.T) {
 	}
 }
 
-// During a rolling upgrade, an edge of the previous release still offers unsettled places.
+// The room's journal may have an offer of an unsettled place, which an older edge stored.
 func TestUnsettledOfferOfAnOlderEdgeKeepsItsRank(t *testing.T) {
 	e := newEdge(t)
 	loadBusyRoom(e, "places 0 {\n private\n}")

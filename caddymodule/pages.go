@@ -162,9 +162,9 @@ func (h *Handler) safeReturn(back string) string {
 }
 
 // serveAsset serves a static file of the page. Pages request `VERSION/name`, where the version covers all files.
-// Scripts of other versions get 404, so that a browser never mixes modules during an upgrade. The exception is the
-// last release, whose page cannot recover from that. Unversioned names always work, and may carry the file's own
-// version in `?v=`.
+// Scripts of other versions get 404, so that a browser never mixes modules during an upgrade. The exception is an open
+// page of the release without a bundle, which cannot recover from that. Unversioned names always work, and may carry
+// the file's own version in `?v=`.
 func (h *Handler) serveAsset(w http.ResponseWriter, r *http.Request, path string) {
 	version, name, versioned := strings.Cut(path, "/")
 	if !versioned {

@@ -12,7 +12,7 @@ import (
 )
 
 // An edge does not serve the scripts of another page version, and does not let its own files be cached under that
-// version. Unversioned URLs still work, and so do those of the last release.
+// version. Unversioned URLs still work, and so do those of the release without a bundle.
 func TestAssetsOfAnotherVersion(t *testing.T) {
 	t.Parallel()
 	e := newChildEdge(t)

@@ -85,7 +85,7 @@ func (h *Handler) replaceExpired(r *http.Request, v *visit, wait time.Duration) 
 // refreshPass gets the current pass of v's session from the owner, and reports whether that succeeded. If the wait
 // parameter is 0, it blocks until the call ends, and issues the pass even if its expiry is unchanged.
 func (h *Handler) refreshPass(r *http.Request, v *visit, purpose room.Purpose, wait time.Duration) bool {
-	p := line.PassRefresh{Refresh: v.refreshFor(purpose), Expired: v.pass == "", Wait: wait}
+	p := line.PassRefresh{Refresh: v.refreshFor(purpose), Wait: wait}
 	provisional := v.provisional
 	if provisional {
 		p.OnConfirm = h.directCounter(r, time.UnixMilli(v.issued))
@@ -93,7 +93,7 @@ func (h *Handler) refreshPass(r *http.Request, v *visit, purpose room.Purpose, w
 	s, err := h.keeper.RefreshPass(r.Context(), p)
 	switch {
 	case err != nil:
-		return errors.Is(err, room.ErrStay) && !p.Expired // an older owner reports a valid pass that cannot be renewed
+		return false
 	case wait > 0 && s.Expires == v.expires && !provisional:
 		return true // a cookie would only make the response uncacheable
 	case h.issuePass(v, s) != nil:
@@ -163,9 +163,6 @@ func (h *Handler) releaseSlot(w http.ResponseWriter, r *http.Request, v *visit) 
 		return err
 	}
 	now, until := h.keeper.Now(), time.UnixMilli(released.ReloadUntil)
-	if released.ReloadUntil == 0 {
-		until = now.Add(h.shared.settings.PassLife)
-	}
 	text, err := h.keeper.Keys().Sign(&pass.Token{
 		Type: pass.Released, Room: h.keeper.Number, Edition: v.edition, Tid: v.tid, Issued: now, Expires: until,
 	})

@@ -12,7 +12,7 @@ func TestRecordKeys(t *testing.T) {
 	t.Parallel()
 	type start struct {
 		keys                        string // a letter for each key; a is the file's first key
-		old, force, rejected, fresh bool   // old: a node of the previous release; fresh: from `keys new`
+		old, force, rejected, fresh bool   // old: a release up to schema 31; fresh: from `keys new`
 	}
 	for name, starts := range map[string][]start{
 		"rotation": {{keys: "a"}, {keys: "ab"}, {keys: "ba"}, {keys: "b"}, {keys: "ba"}, {keys: "b"},
@@ -22,8 +22,6 @@ func TestRecordKeys(t *testing.T) {
 		"upgrade":      {{keys: "a", old: true}, {keys: "x", fresh: true, rejected: true}, {keys: "ba"}, {keys: "b"}},
 		"upgrade that ends a rotation": {{keys: "a", old: true}, {keys: "ba", old: true}, {keys: "b"},
 			{keys: "y", rejected: true}},
-		"rotation by old nodes":        {{keys: "a"}, {keys: "ba", old: true}, {keys: "b", old: true}, {keys: "b"}},
-		"old node with a foreign file": {{keys: "a"}, {keys: "x", old: true}, {keys: "a"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

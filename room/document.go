@@ -48,7 +48,7 @@ type Document struct {
 	// Backlog is a histogram, by rank, of the visitors whom the frontier has passed and who are claiming but have no pass
 	// yet. They precede all waiting visitors.
 	Backlog histogram `json:"backlog,omitempty"`
-	// Waits maps a position to its estimated wait, by Group. Older owners publish only Speed.
+	// Waits maps a position to its estimated wait, by Group.
 	Waits []waitCurve `json:"waits,omitempty"`
 	// TicketsPerPlace is the average number of tickets taken per place that the frontier has passed, or 0 if that is at
 	// most one.

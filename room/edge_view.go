@@ -146,7 +146,7 @@ func (d *Document) backlogUpTo(rank uint64) int64 {
 // wait returns the estimated wait of a position; 0 if it is not known.
 func (d *Document) wait(g Group, position int64) time.Duration {
 	if len(d.Waits) != int(groups) {
-		return d.waitBySpeed(g, position)
+		return 0
 	}
 	return waitDuration(d.Waits[g].seconds(float64(position)))
 }

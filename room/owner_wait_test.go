@@ -73,14 +73,3 @@ func TestEstimatedWaitMatchesRealWait(t *testing.T) {
 		})
 	}
 }
-
-func TestWaitFallsBackToTheSpeedOfAnOlderOwner(t *testing.T) {
-	t.Parallel()
-	d, err := ReadDocument([]byte(`{"speed":[4,0]}`))
-	if err != nil {
-		t.Fatal(err)
-	}
-	if line, slow := d.wait(GroupMain, 100), d.wait(GroupSlow, 100); line != 25*time.Second || slow != 0 {
-		t.Errorf("waits of %v and %v, want 25 s and unknown", line, slow)
-	}
-}

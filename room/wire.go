@@ -24,9 +24,9 @@ type Report struct {
 	Pressure float64 `json:"pressure,omitempty"`
 	// P99Ms is the site's recent p99 response time, or 0 if there are too few samples.
 	P99Ms float64 `json:"p99_ms,omitempty"`
-	// Idle means that no waiting visitor sent a request in the last second. Older edges never set it.
+	// Idle means that no waiting visitor sent a request in the last second.
 	Idle bool `json:"idle,omitempty"`
-	// EventsTag is the tag of the edge's list of events, or NoEvents. Older edges omit it, and receive no list.
+	// EventsTag is the tag of the edge's list of events, or NoEvents. A report without it receives no list.
 	EventsTag string `json:"events_tag,omitempty"`
 }
 
@@ -51,11 +51,11 @@ type Answer struct {
 	Lobby  LobbyAnswer `json:"lobby"`
 	Filter *Filter     `json:"filter,omitempty"` // operator's overrides; nil if none
 	About  About       `json:"about,omitzero"`   // set by stockd, which knows the room's events
-	// Sessions means that the owner supports Admit, Refresh, Release and Report.Switches.
+	// Sessions means that the owner supports Admit, Refresh, Release and Report.Switches. Edges require it.
 	Sessions bool `json:"sessions,omitempty"`
-	// Edges is the number of edges that have synced within their lease. Older owners omit it.
+	// Edges is the number of edges that have synced within their lease.
 	Edges int `json:"edges,omitempty"`
-	// EventsTag identifies the current list of the room's events. Only stockd sets it, and older versions do not.
+	// EventsTag identifies the current list of the room's events. Only stockd sets it.
 	EventsTag string `json:"events_tag,omitempty"`
 	// Events is that list, if Report.EventsTag differs.
 	Events []Event `json:"events,omitempty"`

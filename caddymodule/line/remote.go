@@ -164,9 +164,7 @@ func (r *remote) Sync(ctx context.Context, report *room.Report) (*room.Answer, e
 		return nil, err
 	}
 	if answer.Tag != "" && r.verifiedFence.Load() != answer.Fence {
-		// Nodes of the previous release send no key fingerprints, so also accept a valid document signature.
-		keys := r.k.keys.Load()
-		if keys == nil || !keys.Shares(answer.Keys) && host.FrontierSigner(keys, answer.Document) == nil {
+		if keys := r.k.keys.Load(); keys == nil || !keys.Shares(answer.Keys) {
 			return nil, errKeys
 		}
 		r.verifiedFence.Store(answer.Fence)

@@ -346,7 +346,7 @@ func (k *Room) sync(ctx context.Context) {
 	report.Switches, report.EventsTag = k.local.unreported(), k.Events().Tag()
 	answer, err := owner.owner().Sync(ctx, &report)
 	received := time.Now()
-	if err == nil && answer.Sessions && len(report.Switches) > 0 {
+	if err == nil && len(report.Switches) > 0 {
 		k.local.reported(len(report.Switches))
 	}
 	k.mu.Lock()

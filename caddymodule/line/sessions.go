@@ -27,7 +27,8 @@ const (
 	refreshesMax = 1 << 14
 )
 
-// ErrOldOwner means that the room's owner runs a version without direct admission, refresh and delayed release.
+// ErrOldOwner means that the room's owner runs an unsupported version, without direct admission, refresh and delayed
+// release.
 var ErrOldOwner = errors.New("the room's owner runs an older version of stockd")
 
 // sessions limits and coalesces a Room's calls to its owner to admit visitors without queueing and to refresh passes.
@@ -60,8 +61,8 @@ func (k *Room) sessionOwner() (host.SessionOwner, error) {
 		return owner, nil
 	}
 	k.sessions.warnOldOwner.Do(func() {
-		k.log.Warn("the room's owner runs an older version of stockd: until it is upgraded, `queue when_full` acts as " +
-			"`queue always`, `renew auto` voids the previous pass, and `release` ends a pass at once")
+		k.log.Warn("the room's owner runs an older version of stockd: `queue when_full`, `renew auto` and `release` " +
+			"do not work until it is upgraded")
 	})
 	return nil, ErrOldOwner
 }
@@ -116,6 +117,8 @@ func (k *Room) idle(ctx context.Context) bool {
 type PassRefresh struct {
 	room.Refresh
 	// Expired means that the presented pass is not valid any more.
+	//
+	// Deprecated: It has no effect, because the owner decides.
 	Expired bool
 	// Wait limits how long the request waits for the result, measured from the start of the shared call. If it is 0, the
 	// request waits until the call ends.
@@ -196,10 +199,6 @@ func (k *Room) callRefresh(p PassRefresh) (room.Session, error) {
 		return room.Session{}, host.ErrNotReady
 	}
 	owner, err := k.sessionOwner()
-	if errors.Is(err, ErrOldOwner) && !p.Expired &&
-		(p.Purpose == room.PurposeActivity || p.Purpose == room.PurposePresented) {
-		return k.Owner().Renew(ctx, p.Tid, p.Renewal, 0)
-	}
 	if err != nil {
 		return room.Session{}, err
 	}
@@ -211,19 +210,15 @@ func (k *Room) callRefresh(p PassRefresh) (room.Session, error) {
 }
 
 // Release frees a visitor's slot. The pass stays valid for room.ReleaseLinger, so that the last page can load its
-// assets. An owner of an older version invalidates the pass immediately, and reports no deadline for reloading that
-// page.
+// assets.
 func (k *Room) Release(ctx context.Context, tid room.Tid) (released room.Released, err error) {
 	ctx, cancel := context.WithTimeout(ctx, sessionTimeout)
 	defer cancel()
 	owner, err := k.sessionOwner()
-	switch {
-	case errors.Is(err, ErrOldOwner):
-		err = k.Owner().GiveUp(ctx, tid)
-	case err == nil:
-		released, err = owner.Release(ctx, tid)
+	if err != nil {
+		return released, err
 	}
-	if err == nil {
+	if released, err = owner.Release(ctx, tid); err == nil {
 		k.Forget(tid)
 	}
 	return released, err

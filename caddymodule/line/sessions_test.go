@@ -75,3 +75,17 @@ func TestRequestsShareOneRefreshAndDoNotWaitForASlowOwner(t *testing.T) {
 		}
 	})
 }
+
+func TestOwnerWithoutSessionsIsRejected(t *testing.T) {
+	t.Parallel()
+	k, now := newTestRoom(&slowOwner{}), time.Now()
+	k.edge.Took(now, now, &room.Report{}, &room.Answer{Fence: 2, Now: now.UnixMilli()})
+	_, admit := k.Admit(t.Context(), room.Entry{})
+	_, refresh := k.RefreshPass(t.Context(), PassRefresh{})
+	_, release := k.Release(t.Context(), room.Tid{})
+	for call, err := range map[string]error{"Admit": admit, "RefreshPass": refresh, "Release": release} {
+		if !errors.Is(err, ErrOldOwner) {
+			t.Errorf("%s: %v, want ErrOldOwner", call, err)
+		}
+	}
+}

@@ -83,8 +83,7 @@ func (d *Demo) startNode(i int) (*child, error) {
 		"lanes":   "1", // fewer, larger batches, because everything shares one machine
 		"sandbox": "true", "reads_per_second": "1000.0", "writes_per_second": "1000.0",
 	}
-	executable := d.options.NodeExecutable(i)
-	if d.options.Site == nil && executable == d.options.Executable { // an older release rejects the setting
+	if d.options.Site == nil {
 		settings["shop_url"] = quote(d.URL())
 	}
 	maps.Copy(settings, d.mail.settings)
@@ -98,7 +97,7 @@ func (d *Demo) startNode(i int) (*child, error) {
 	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
 		return nil, err
 	}
-	line := append(slices.Clone(d.options.NodePrefix(i)), executable, "serve", "--config", path)
+	line := append(slices.Clone(d.options.NodePrefix(i)), d.options.NodeExecutable(i), "serve", "--config", path)
 	return d.dir.start(childSpec{name: name, path: line[0], args: line[1:], env: childEnv()})
 }
 

@@ -2,7 +2,6 @@ package node
 
 import (
 	"context"
-	"errors"
 	"net/http"
 	"sync"
 	"time"
@@ -33,7 +32,7 @@ func (n *Node) shareAdmissions(ctx context.Context, scans []admission.Scan) [][]
 		}
 		requests.Go(func() {
 			err := n.peers.post(ctx, m.Node, admissionsPath, scans, &results[i], admissionsTimeout)
-			if err != nil && !errors.Is(err, errPeerNotFound) {
+			if err != nil {
 				n.log.Debug("check-ins could not be shared", "to", m.ID, "error", err)
 			}
 		})

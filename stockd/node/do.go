@@ -200,9 +200,6 @@ func (n *Node) doRemote(ctx context.Context, target Owner, part stock.PartitionI
 	defer watch.Stop()
 	in, timeout := commandDoc{Part: part, Command: cmd, WaitedMs: waited.Milliseconds()}, n.cfg.QueueWait+time.Second
 	out, err := n.peerConns.roundTrip(ctx, target.node(), in, timeout)
-	if errors.Is(err, errUpgradeUnsupported) {
-		err = n.peers.post(ctx, target.node(), "/internal/v1/commands", in, &out, timeout)
-	}
 	if err != nil {
 		if ctx.Err() != nil {
 			return stock.Answer{}, context.Cause(ctx)

@@ -38,7 +38,7 @@ func TestEdgeKeyAuthorizesOnlyEdgeRoutes(t *testing.T) {
 		t.Errorf("GET routes with an edge key: %d %s, want 200", status, body)
 	}
 	for _, route := range []string{
-		"POST /internal/v1/commands", "GET /internal/v1/holds/01a20e92-b89f-7591-93a6-818887dd89be",
+		"GET /internal/v1/commands", "GET /internal/v1/holds/01a20e92-b89f-7591-93a6-818887dd89be",
 		"POST /internal/v1/nudge",
 		"POST /internal/v1/goodbye", "POST /internal/v1/announce", "POST /internal/v1/counts", "POST /internal/v1/catalog",
 		"GET /internal/v1/boards/1", "GET /internal/v1/status", "GET /internal/v1/routes/../status", "GET /internal/v1/later",

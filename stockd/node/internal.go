@@ -33,7 +33,6 @@ func (n *Node) InternalHandler() http.Handler {
 		}
 	}
 	all.HandleFunc("GET /internal/v1/commands", n.serveCommandStream)
-	all.HandleFunc("POST /internal/v1/commands", n.serveCommand)
 	all.HandleFunc("GET /internal/v1/holds/{id}", n.serveHold)
 	all.HandleFunc("POST /internal/v1/nudge", n.serveNudge)
 	all.HandleFunc("POST "+marksPath, n.serveMarks)
@@ -101,20 +100,6 @@ func (n *Node) serveRoutes(w http.ResponseWriter, r *http.Request) {
 	ctx, cancel := n.longPollContext(r)
 	defer cancel()
 	writeJSON(w, n.routes.poll(ctx, r.URL.Query().Get("since"), waitParam(r, 20*time.Second)))
-}
-
-// serveCommand runs one forwarded command, for peers that do not support streamProtocol.
-func (n *Node) serveCommand(w http.ResponseWriter, r *http.Request) {
-	var in commandDoc
-	if !readJSON(w, r, &in) {
-		return
-	}
-	out, err := n.doForwarded(r.Context(), in)
-	if err != nil {
-		http.Error(w, err.Error(), http.StatusServiceUnavailable)
-		return
-	}
-	writeJSON(w, out)
 }
 
 // doForwarded runs a command from another node, and never forwards it again. Transient failures are reported in the

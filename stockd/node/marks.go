@@ -138,8 +138,7 @@ func (n *Node) sendMarks(timeout time.Duration) {
 			continue
 		}
 		requests.Go(func() {
-			err := n.peers.post(n.ctx, m.Node, marksPath, doc, nil, timeout)
-			if err != nil && !errors.Is(err, errPeerNotFound) {
+			if err := n.peers.post(n.ctx, m.Node, marksPath, doc, nil, timeout); err != nil {
 				n.log.Debug("the marks could not be sent", "to", m.ID, "error", err)
 			}
 		})
@@ -158,8 +157,6 @@ func (n *Node) requestMarks(ctx context.Context, w witness.Witness, member bool)
 	in.All = true
 	err := n.peers.post(ctx, client.Node{ID: w.Node, Internal: w.Addr}, marksPath, in, &out, witness.MaxWait)
 	switch {
-	case errors.Is(err, errPeerNotFound): // an older release that has no marks
-		return uuid.Nil, nil
 	case err != nil:
 		return uuid.Nil, err
 	case out.From != w.Node:

@@ -52,7 +52,7 @@ func TestMemberWithOldFormatIsExcluded(t *testing.T) {
 	current := g.nodes[0]
 	cfg := g.config("old", freeport.Addr(), freeport.Addr())
 	gossip := cfg.cluster()
-	gossip.FormatLevel = 0 // as in the last release
+	gossip.FormatLevel = 0 // as in releases without format levels
 	old, err := cluster.Start(gossip)
 	if err != nil {
 		t.Fatal(err)

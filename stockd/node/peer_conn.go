@@ -26,16 +26,10 @@ const (
 	// frameSizeMax limits the bytes read for one frame. It far exceeds the largest command, a hold of 64 seats.
 	frameSizeMax     = 1 << 20
 	streamBufferSize = 16 << 10
-	// upgradeRetryAfter is how long to use plain HTTP requests after a peer rejects the upgrade.
-	upgradeRetryAfter = 10 * time.Second
 )
 
-var (
-	// errUpgradeUnsupported means that the peer accepts commands only as plain HTTP requests.
-	errUpgradeUnsupported = errors.New("the node does not support " + streamProtocol)
-	// errConnClosed means that the connection closed before the response arrived.
-	errConnClosed = errors.New("the connection to the owner was closed")
-)
+// errConnClosed means that the connection closed before the response arrived.
+var errConnClosed = errors.New("the connection to the owner was closed")
 
 // frame is one message on a peer connection. A response carries its command's sequence number in the No field.
 type frame[T commandDoc | commandAnswer] struct {
@@ -47,13 +41,12 @@ type frame[T commandDoc | commandAnswer] struct {
 type peerConns struct {
 	peers *peers
 
-	mu             sync.Mutex
-	conns          map[string]*peerConn // by internal address; guarded by mu
-	noUpgradeUntil map[string]time.Time // when to retry the upgrade, by internal address; guarded by mu
+	mu    sync.Mutex
+	conns map[string]*peerConn // by internal address; guarded by mu
 }
 
 func newPeerConns(p *peers) *peerConns {
-	return &peerConns{peers: p, conns: map[string]*peerConn{}, noUpgradeUntil: map[string]time.Time{}}
+	return &peerConns{peers: p, conns: map[string]*peerConn{}}
 }
 
 // peerConn multiplexes commands and their responses over one connection to a peer.
@@ -76,9 +69,6 @@ func (s *peerConns) roundTrip(ctx context.Context, to client.Node, in commandDoc
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	h := s.get(to)
-	if h == nil {
-		return commandAnswer{}, errUpgradeUnsupported
-	}
 	select {
 	case <-h.opened:
 	case <-ctx.Done():
@@ -109,16 +99,12 @@ func (s *peerConns) roundTrip(ctx context.Context, to client.Node, in commandDoc
 	}
 }
 
-// get returns the connection to a peer, which may still be dialing. It returns nil if the peer recently rejected the
-// upgrade.
+// get returns the connection to a peer, which may still be dialing.
 func (s *peerConns) get(to client.Node) *peerConn {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if h := s.conns[to.Internal]; h != nil {
 		return h
-	}
-	if time.Now().Before(s.noUpgradeUntil[to.Internal]) {
-		return nil
 	}
 	h := &peerConn{opened: make(chan struct{}), out: make(chan *frame[commandDoc], 64), ended: make(chan struct{}),
 		waiting: map[uint64]chan commandAnswer{}}
@@ -133,11 +119,6 @@ func (s *peerConns) run(to client.Node, h *peerConn) {
 	defer h.end()
 	defer s.retire(to, h)
 	conn, err := s.peers.upgrade(to)
-	if errors.Is(err, errUpgradeUnsupported) {
-		s.mu.Lock()
-		s.noUpgradeUntil[to.Internal] = time.Now().Add(upgradeRetryAfter)
-		s.mu.Unlock()
-	}
 	h.err = err
 	close(h.opened)
 	if err != nil {
@@ -216,9 +197,6 @@ func (p *peers) upgrade(to client.Node) (io.ReadWriteCloser, error) {
 		return conn, nil
 	}
 	resp.Body.Close()
-	if resp.StatusCode == http.StatusMethodNotAllowed || resp.StatusCode == http.StatusUpgradeRequired {
-		return nil, errUpgradeUnsupported
-	}
 	return nil, fmt.Errorf("open a connection for commands to %s: %s", to.ID, resp.Status)
 }
 
@@ -226,8 +204,8 @@ func (p *peers) upgrade(to client.Node) (io.ReadWriteCloser, error) {
 // connection.
 func (n *Node) serveCommandStream(w http.ResponseWriter, r *http.Request) {
 	if r.Header.Get("Upgrade") != streamProtocol {
-		w.Header().Set("Allow", http.MethodPost) // a node of another version then falls back to POST
-		http.Error(w, "this route requires an upgrade to "+streamProtocol, http.StatusMethodNotAllowed)
+		w.Header().Set("Upgrade", streamProtocol)
+		http.Error(w, "this route requires an upgrade to "+streamProtocol, http.StatusUpgradeRequired)
 		return
 	}
 	conn, buffered, err := http.NewResponseController(w).Hijack()

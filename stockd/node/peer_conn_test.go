@@ -98,32 +98,20 @@ func TestPeerConnMatchesOutOfOrderResponses(t *testing.T) {
 	wg.Wait()
 }
 
-func TestUnsupportedUpgradeIsTriedOnce(t *testing.T) {
+func TestRejectedUpgradeFailsTheCommand(t *testing.T) {
 	t.Parallel()
-	// no upgrade support, or a different protocol
-	for _, status := range []int{http.StatusMethodNotAllowed, http.StatusUpgradeRequired} {
-		attempts := 0
-		s, other := fakePeer(t, http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-			attempts++
-			w.WriteHeader(status)
-		}))
-		for range 3 {
-			if _, err := s.roundTrip(t.Context(), other, commandDoc{}, waitTimeout); !errors.Is(err, errUpgradeUnsupported) {
-				t.Errorf("%d: %v, want errUpgradeUnsupported", status, err)
-			}
-		}
-		if attempts != 1 {
-			t.Errorf("%d: the upgrade was tried %d times", status, attempts)
-		}
+	s, other := fakePeer(t, http.NotFoundHandler())
+	_, err := s.roundTrip(t.Context(), other, commandDoc{}, waitTimeout)
+	if err == nil || !strings.Contains(err.Error(), "404 Not Found") {
+		t.Errorf("got %v, want an error with the status", err)
 	}
 }
 
-// Nodes of every version fall back to plain HTTP requests after a 405.
-func TestUnknownProtocolGets405(t *testing.T) {
+func TestUnknownProtocolIsRejected(t *testing.T) {
 	t.Parallel()
 	r, w := httptest.NewRequestWithContext(t.Context(), http.MethodGet, "/", nil), httptest.NewRecorder()
 	r.Header.Set("Upgrade", "stockd-commands")
-	if new(Node).serveCommandStream(w, r); w.Code != http.StatusMethodNotAllowed {
+	if new(Node).serveCommandStream(w, r); w.Code != http.StatusUpgradeRequired {
 		t.Errorf("status %d", w.Code)
 	}
 }

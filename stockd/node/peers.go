@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -62,8 +61,6 @@ type peers struct {
 
 const peerBodyMax = 8 << 20
 
-var errPeerNotFound = errors.New("404 Not Found")
-
 // Dialer returns a dialer for other nodes with the given timeout. It uses TLS if the peer advertises it or
 // Config.TLSRequired is set.
 func (n *Node) Dialer(within time.Duration) *transit.Dialer {
@@ -115,9 +112,6 @@ func (p *peers) call(ctx context.Context, to client.Node, method, path string, i
 	text, err := io.ReadAll(io.LimitReader(resp.Body, peerBodyMax))
 	if err != nil {
 		return err
-	}
-	if resp.StatusCode == http.StatusNotFound {
-		return fmt.Errorf("%s %s at %s: %w", method, path, to.ID, errPeerNotFound)
 	}
 	if resp.StatusCode >= 300 {
 		return fmt.Errorf("%s %s at %s: %s", method, path, to.ID, resp.Status)

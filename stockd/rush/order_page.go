@@ -161,7 +161,8 @@ func (f *fan) releaseSlot(ctx context.Context) {
 	}
 }
 
-// loadTickets fetches the order's tickets and, on the first call, their barcodes. Older nodes serve those as images.
+// loadTickets fetches the order's tickets and, on the first call, their barcodes. It loads those that
+// the list omits as images.
 func (p *orderPage) loadTickets(ctx context.Context) error {
 	var list struct {
 		Tickets []struct {

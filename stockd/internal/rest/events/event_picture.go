@@ -59,7 +59,7 @@ func readPicture(url string, f *problem.FieldErrors) (body []byte, digest string
 }
 
 // pictureWarnings returns a warning if tickets and mails cannot show a new image. Such an image is still accepted,
-// because the previous release accepted it and browsers may show it.
+// because earlier releases accepted it and browsers may show it.
 func (s *Server) pictureWarnings(file []byte) []string {
 	if len(file) == 0 {
 		return nil

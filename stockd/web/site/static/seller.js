@@ -49,7 +49,7 @@ function show(seller) {
 export async function showSeller(version) {
   const query = version ? `?version=${version}` : '';
   const response = await fetch(`/v1/events/${document.body.dataset.event}/seller${query}`);
-  const none = response.status === 404 && !version; // nodes of the previous release have no sellers
+  const none = response.status === 404 && !version; // the event is unknown, or not visible to this browser
   if (!response.ok && !none) throw new Error(`Loading the seller failed with status ${response.status}.`);
   const seller = none ? {version: 0} : await response.json();
   show(seller);
