@@ -159,7 +159,7 @@ func TestReleasedCaddyfilesLoad(t *testing.T) {
 
 // loadExample starts an example of the manual, and waits for its rooms.
 func loadExample(e *edge, c *nodes, site *httptest.Server, authority, text string) {
-	global := c.global(e, "edge") // also writes room.keys and edge.key
+	global := c.global(e, "edge")           // also writes room.keys and edge.key
 	if strings.Contains(text, "stockd /") { // this example omits the nodes
 		text = "{\n" + global + "\n}\n" + text
 	}

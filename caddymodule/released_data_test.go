@@ -189,8 +189,8 @@ func (r *released) sellWithSchema55(kept *keepsakes) {
 		`"consent": {"version": 1}, "buyer": {"email": "ada@example.org",
 			"billing": {"name": "Ada Ltd", "address": "2 Quay Street", "country": "IE"}}`)
 	buyer := r.fan()
-	payment := buyer.want(http.StatusCreated, "POST", kept.Order+"/payments", `{"provider": "sandbox", "return_url": "/"}`,
-		"X-Order-Token", kept.OrderToken).json(r.t)
+	payment := buyer.want(http.StatusCreated, "POST", kept.Order+"/payments",
+		`{"provider": "sandbox", "return_url": "/"}`, "X-Order-Token", kept.OrderToken).json(r.t)
 	buyer.want(http.StatusOK, "POST", payment["pay_url"].(string), `{"action": "success"}`)
 	r.until("the feed has the issued order", func() bool {
 		feed := r.call(http.StatusOK, "GET", "/v1/feed?type=order.issued", "")
@@ -212,7 +212,8 @@ func (r *released) sellWithSchema55(kept *keepsakes) {
 func (r *released) store(path string) {
 	r.t.Helper()
 	dump := r.postgresTool("pg_dump", "--no-owner", "--no-privileges")
-	r.write("ledger.sql", regexp.MustCompile(`(?m)^\\(un)?restrict .*\n`).ReplaceAllString(dump, "")) // needs a recent psql
+	// These commands need a recent psql.
+	r.write("ledger.sql", regexp.MustCompile(`(?m)^\\(un)?restrict .*\n`).ReplaceAllString(dump, ""))
 	for _, name := range []string{"stockd.toml", "sold.txt", "lawn.txt", "invoice.txt", "goods.txt"} {
 		if text, err := os.ReadFile(filepath.Join(r.dir, name)); err == nil { // not every level has every file
 			r.write(name, r.manualValues.Replace(string(text)))
@@ -337,7 +338,8 @@ func (r *released) continueWithSchema55(kept keepsakes) {
 	for path, want := range map[string]string{
 		kept.Order: `"consent"`, kept.Order + "/billing": "Ada Ltd", "/v1/events/fest/seller?version=1": "Harbour Events",
 	} {
-		if a := buyer.want(http.StatusOK, "GET", path, "", "X-Order-Token", kept.OrderToken); !strings.Contains(a.text, want) {
+		a := buyer.want(http.StatusOK, "GET", path, "", "X-Order-Token", kept.OrderToken)
+		if !strings.Contains(a.text, want) {
 			r.t.Errorf("%s lacks %s: %s", path, want, a.text)
 		}
 	}

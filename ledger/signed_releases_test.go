@@ -127,7 +127,8 @@ func (o *oldLedger) migrate() *closer {
 	return c
 }
 
-// After the migration, the program of schema 31 has signed a day without its other rows. The next signature covers them.
+// After the migration, the program of schema 31 has signed a day without its other rows. The next signature covers
+// them.
 //
 // The files were stored with FREEZE_SCHEMA=00031, and FREEZE_CLOSED with the programs of schemas 55 and 31.
 func TestDayThatAnOlderProgramSignedAfterTheMigration(t *testing.T) {

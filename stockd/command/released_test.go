@@ -56,7 +56,8 @@ func (n *testNode) startReleased(t *testing.T, env ...string) (stop func()) {
 	var log bytes.Buffer
 	cmd := releasedCommand(t, "serve", "--config", n.config)
 	cmd.Stderr = &log
-	cmd.Env = append(env, "STOCKD_API_ADDR="+n.addr[0], "STOCKD_INTERNAL_ADDR="+n.addr[1], "STOCKD_GOSSIP_ADDR="+n.addr[2])
+	cmd.Env = append(env, "STOCKD_API_ADDR="+n.addr[0], "STOCKD_INTERNAL_ADDR="+n.addr[1],
+		"STOCKD_GOSSIP_ADDR="+n.addr[2])
 	check(t, cmd.Start())
 	stop = sync.OnceFunc(func() {
 		_ = cmd.Process.Signal(syscall.SIGTERM) // Wait reports a process that has already failed
