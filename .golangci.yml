@@ -29,6 +29,7 @@ linters:
         - (io.Closer).Close
         - (*database/sql.Rows).Close
         - (*database/sql.DB).Close
+        - (*database/sql.Conn).Close
         - (*ticketrush/ledger.DB).Close
         - (*ticketrush/ledger.Lane).Close # called only after the connection has failed
         - (*database/sql.Tx).Rollback # always fails after a commit

@@ -62,14 +62,19 @@ example: postgres build ## Run the example of a shop with its own checkout, behi
 test: postgres nginx ## Run the tests for an ordinary change against a private Postgres; PKG=./stockd/stock selects packages.
 	PKG="$(PKG)" scripts/test.sh $(TEST_FLAGS)
 
+# The tests would build these on demand, but would then compete with the compiler.
+.PHONY: released
+released:
+	@for name in stockd caddy; do scripts/released.sh $$name >/dev/null || exit; done
+
 .PHONY: test-compat test-fault test-all
-test-compat: postgres nginx ## Run the tests that need the programs of a release.
+test-compat: postgres nginx released ## Run the tests that need the programs of a release.
 	PKG="$(PKG)" TIER=compat scripts/test.sh $(TEST_FLAGS)
 
 test-fault: postgres nginx ## Run the tests that kill nodes, or crash, restore and fail over Postgres.
 	PKG="$(PKG)" TIER=fault scripts/test.sh $(TEST_FLAGS)
 
-test-all: postgres nginx ## Run test, test-compat and test-fault together.
+test-all: postgres nginx released ## Run test, test-compat and test-fault together.
 	PKG="$(PKG)" TAGS=compat,fault scripts/test.sh $(TEST_FLAGS)
 
 .PHONY: test-install

@@ -159,6 +159,7 @@ func checkLogReport(t *testing.T, r *openlog.Report) {
 // verifyDraw runs `stockd verify-draw` against the edge.
 func verifyDraw(t *testing.T, e *edge) {
 	t.Helper()
+	logFiles{e: e}.verify(openlog.KindDraw, openlog.Options{}) // the log follows the draw with a delay
 	key := strings.TrimSpace(e.fan().get("/.wr/v1/demo/log/key").text)
 	out, err := exec.CommandContext(t.Context(), testkit.Stockd(t), "verify-draw", "--key", key,
 		e.http+"/.wr/v1/demo/").CombinedOutput()

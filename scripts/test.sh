@@ -23,7 +23,7 @@ fi
 
 # Cluster tests mostly wait for timers and other processes, so more of them run at a time than there are cores.
 cores=$(nproc 2>/dev/null || getconf _NPROCESSORS_ONLN)
-flags+=(-p "$((cores < 3 ? 3 : cores))" -parallel 6)
+flags+=(-p "$((cores < 3 ? 3 : cores))" -parallel "$((cores + 1))")
 
 # Each test clones a database of about a thousand files, which is much faster in memory than on a disk.
 if read -r free options < <(findmnt -nbo AVAIL,OPTIONS /dev/shm 2>/dev/null | tail -1) &&

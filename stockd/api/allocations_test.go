@@ -288,10 +288,6 @@ func (s allocationTest) retriedCapacity() {
 		return db.MoveInsert(s.Context(), ledger.Move{ID: stuck.ID, State: ledger.MoveRunning, Request: []byte("{}"),
 			DueAt: time.Now()}, stuck)
 	})
-	defer s.c.onLedger(func(db *ledger.DB) error {
-		_, err := db.SQL().Exec("UPDATE ledger.moves SET state = 'cancelled', ended_at = now() WHERE id = $1", stuck.ID)
-		return err
-	})
 	retry := s.request("PUT", "/areas/floor", `{"capacity":60}`, same).want(s, 200, "")
 	if retry.string("id") != first.string("id") || retry.header.Get("Idempotency-Replayed") != "true" {
 		s.Errorf("the retry returned %s, want a replay of %s", retry.text, first.text)
@@ -301,8 +297,11 @@ func (s allocationTest) retriedCapacity() {
 	}
 	// A first attempt that buyers have thwarted is not replayed as a success once the units are free again.
 	s.c.onLedger(func(db *ledger.DB) error {
-		_, err := db.SQL().Exec(`UPDATE ledger.moves SET request = request || '{"expected": 1000}'
-			WHERE event = $1 AND request::text LIKE '% to 60"%'`, stuck.Event)
+		_, err := db.SQL().Exec("UPDATE ledger.moves SET state = 'cancelled', ended_at = now() WHERE id = $1", stuck.ID)
+		if err == nil {
+			_, err = db.SQL().Exec(`UPDATE ledger.moves SET request = request || '{"expected": 1000}'
+				WHERE event = $1 AND request->>'what' LIKE '% to 60'`, stuck.Event)
+		}
 		return err
 	})
 	s.request("PUT", "/areas/floor", `{"capacity":60}`, same).want(s, 409, "not-enough")

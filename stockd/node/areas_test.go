@@ -61,7 +61,7 @@ func (g *gang) holdInArea(m *member, e *Event, quantity int32) stock.Answer {
 		return cmd
 	}
 	for deadline := time.Now().Add(waitTimeout); time.Now().Before(deadline); {
-		if a, err := m.DoInArea(g.t.Context(), e.Number, 1, command); err == nil {
+		if a, err := m.DoInArea(g.t.Context(), e.Number, 1, command); err == nil && a.Code != stock.CodeKeyInFlight {
 			return a
 		}
 		select {

@@ -3,6 +3,7 @@
 package node
 
 import (
+	"errors"
 	"slices"
 	"sync"
 	"testing"
@@ -90,7 +91,7 @@ func TestUnreachableAreaSegmentIsNotReportedAsHeld(t *testing.T) {
 	gone.kill()
 	testkit.Until(t, "the crash is detected", func() bool { return len(owner.routes.ids()) == 2 })
 	for i := range 12 {
-		if a := g.holdInArea(owner, e, 5); a.Code != stock.CodeOK {
+		if a := g.holdInArea(owner, e, 5); a.Code != stock.CodeOK && a.Code != stock.CodeReplay {
 			t.Fatalf("hold %d of 12: code %v, want CodeOK", i+1, a.Code)
 		}
 	}
@@ -125,13 +126,20 @@ func TestAreaSellsWhileOneOwnerIsDown(t *testing.T) {
 	}
 	for range 20 {
 		request := stock.Request{Scope: uuid.New(), Key: uuid.New(), Fingerprint: uuid.New()}
-		a, err := m.DoInArea(t.Context(), e.Number, home.No, func(no stock.SegmentNo) stock.Command {
+		command := func(no stock.SegmentNo) stock.Command {
 			cmd := newHold(e, no, 1)
 			cmd.Request = request
 			cmd.Hold = stock.NewCoordinatedID(stock.PartitionOf(e.Number, no), request.Scope, request.Key, "hold")
 			return cmd
+		}
+		var a stock.Answer
+		var err error
+		// A slow commit is retried, as clients do. An unavailable segment would return ErrMoving instead.
+		testkit.Until(t, "the ledger responds", func() bool {
+			a, err = m.DoInArea(t.Context(), e.Number, home.No, command)
+			return !errors.Is(err, ErrLedgerAway) && a.Code != stock.CodeKeyInFlight
 		})
-		if err != nil || a.Code != stock.CodeOK {
+		if err != nil || a.Code != stock.CodeOK && a.Code != stock.CodeReplay {
 			t.Fatalf("with %d of %d segments unavailable: %+v, %v", unreachable, len(home.Shares), a, err)
 		}
 	}

@@ -111,6 +111,7 @@ func TestTaxOfLatePaymentAndRejectedRefund(t *testing.T) {
 	if err != nil || moved.Lines[0].Seat == o.Lines[0].Seat || moved.Lines[0].Rates != o.Lines[0].Rates {
 		t.Fatalf("the lines are %+v, %v", moved.Lines, err)
 	}
+	w.service.Stop() // its workers would send the refund
 	refund := refundRequest(o, moved.Lines[0].Seat)
 	w.refund(refund)
 	w.mustExec(`SELECT ledger.refund_sent($1, now())`, refund.ID)
