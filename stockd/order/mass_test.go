@@ -68,8 +68,11 @@ func TestEventCancellationRefundsAllOrders(t *testing.T) {
 	w.runUntilState(issued, order.Refunded)
 	w.runUntilState(part, order.Refunded)
 	w.runUntilState(paid, order.Refunded)
-	if m := w.massRefund(); m.FinishedAt.Valid || m.Open != 3 || m.Refunds != 3 || m.Amount != 5*5320 ||
-		m.Reason != "the artist is ill" {
+	m := w.massRefund()
+	if o, err := w.ledger.OrderGet(t.Context(), pending.ID); m.Open == 2 && err == nil && o.State == order.Expired {
+		m.Open++ // its hold expires in real time, and may have done so already
+	}
+	if m.FinishedAt.Valid || m.Open != 3 || m.Refunds != 3 || m.Amount != 5*5320 || m.Reason != "the artist is ill" {
 		t.Errorf("mass refund with three orders open = %+v", m)
 	}
 	w.mustReconcile()
