@@ -28,10 +28,10 @@ func TestCrowdPassesThroughTheQueueToNginx(t *testing.T) {
 	if r.Wait.Count != 12 || r.Wait.Max < 1000 || r.SiteLatency.Count != 36 || r.RoomLatency.Count < 36 {
 		t.Errorf("wait %+v, site %+v, room %+v", r.Wait, r.SiteLatency, r.RoomLatency)
 	}
-	testkit.Until(t, "twelve passes at the edge", func() bool { return readRoom(t, edge).Granted == 12 })
-	if joined := readRoom(t, edge).Joined; joined != 12 {
-		t.Errorf("the edge counted %d places, want 12", joined)
-	}
+	testkit.Until(t, "twelve passes and places at the edge", func() bool { // places are counted after a sync
+		room := readRoom(t, edge)
+		return room.Granted == 12 && room.Joined == 12
+	})
 	testkit.Until(t, "a cart for each of twelve visitor IDs in nginx's log", func() bool {
 		log, _ := os.ReadFile(accessLog)
 		carts := map[string]bool{}
