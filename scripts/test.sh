@@ -34,8 +34,6 @@ if read -r free options < <(findmnt -nbo AVAIL,OPTIONS /dev/shm 2>/dev/null | ta
 	chmod 1777 "$TMPDIR" # Postgres runs as another user
 fi
 
-export GOGC=${GOGC:-400} # trades memory for CPU time, also in the compiler and the started programs
-
 allow_skips=false
 for arg in "$@"; do
 	case $arg in
