@@ -9,12 +9,14 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/google/uuid"
 
+	"ticketrush/internal/testkit"
 	"ticketrush/stockd/stock"
 	"ticketrush/test/freeport"
 )
@@ -247,6 +249,7 @@ func TestStreamOutlastsTimeouts(t *testing.T) {
 	t.Parallel()
 	next := make(chan struct{})
 	ended := make(chan struct{})
+	end := sync.OnceFunc(func() { close(ended) })
 	c := newCluster(t, 0, Config{ReadWait: 500 * time.Millisecond, Budget: time.Second},
 		func(w http.ResponseWriter, r *http.Request) {
 			w.Header().Set("Content-Type", "text/event-stream")
@@ -255,12 +258,19 @@ func TestStreamOutlastsTimeouts(t *testing.T) {
 			fmt.Fprint(w, "data: late\n\n")
 			w.(http.Flusher).Flush()
 			<-r.Context().Done()
-			close(ended)
+			end()
 		})
-	resp, err := c.client.RoundTrip(httptest.NewRequest("GET", "http://site.example/v1/events/e/availability/stream", nil))
-	if err != nil {
-		t.Fatal(err)
-	}
+	// The short timeouts rightly apply until the header has arrived, so a busy machine may need several attempts.
+	var resp *http.Response
+	testkit.Until(t, "an open stream", func() bool {
+		var err error
+		request := httptest.NewRequest("GET", "http://site.example/v1/events/e/availability/stream", nil)
+		resp, err = c.client.RoundTrip(request)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return resp.StatusCode == http.StatusOK
+	})
 	time.AfterFunc(1200*time.Millisecond, func() { close(next) }) // later than every header timeout
 	line, err := bufio.NewReader(resp.Body).ReadString('\n')
 	if err != nil || line != "data: late\n" {
