@@ -11,7 +11,7 @@ flags=(-json -vet=off) # `make check` runs go vet
 [ -z "${TAGS:-}${TIER:-}" ] || flags+=(-tags "${BUILD_TAGS:-},${TAGS:-},${TIER:-}")
 
 if [ -n "${TIER:-}" ]; then
-	mapfile -t files < <(git grep --untracked -lx "//go:build $TIER" -- '*_test.go')
+	mapfile -t files < <(git grep --untracked -l "^//go:build $TIER\$" -- '*_test.go')
 	flags+=(-run "^($(sed -nE 's/^func (Test\w+)\(.*/\1/p' "${files[@]}" | paste -sd'|'))\$")
 	[ "${packages[*]}" != ./... ] || mapfile -t packages < <(dirname "${files[@]/#/./}" | sort -u)
 elif [ "${packages[*]}" = ./... ]; then
