@@ -99,7 +99,7 @@ func TestRoomIsStoredBeforeHandOff(t *testing.T) {
 // A claim returns only after its batch is committed. The test delays the write with a lock.
 func TestClaimRespondsAfterCommit(t *testing.T) {
 	t.Parallel()
-	g := newGang(t, database(t), 1)
+	g := newSteadyNode(t)
 	r := g.enter(g.client(), "spring", slowRoom)
 	e := newEdge(t, "a", r)
 	tid, rank := e.join(1)

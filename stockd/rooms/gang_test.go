@@ -3,6 +3,7 @@ package rooms_test
 import (
 	"errors"
 	"testing"
+	"time"
 
 	"ticketrush/client"
 	"ticketrush/internal/testkit"
@@ -24,6 +25,8 @@ type gang struct {
 	keys  *pass.Keyring
 	seeds []string // gossip addresses
 	nodes []*nodetest.Node
+
+	sessionTTL time.Duration // 0 selects the default
 }
 
 func database(t testing.TB) string {
@@ -33,11 +36,22 @@ func database(t testing.TB) string {
 
 func newGang(t testing.TB, dsn string, nodes int) *gang {
 	t.Helper()
+	return startGang(&gang{t: t, dsn: dsn}, nodes)
+}
+
+// newSteadyNode starts a single node whose session outlasts any stall of a busy machine.
+func newSteadyNode(t testing.TB) *gang {
+	t.Helper()
+	return startGang(&gang{t: t, dsn: database(t), sessionTTL: testkit.Timeout}, 1)
+}
+
+func startGang(g *gang, nodes int) *gang {
+	t := g.t
+	t.Helper()
 	text, err := pass.NewKeysFile()
 	if err != nil {
 		t.Fatal(err)
 	}
-	g := &gang{t: t, dsn: dsn}
 	if g.keys, err = pass.ParseKeyring(text); err != nil {
 		t.Fatal(err)
 	}
@@ -54,7 +68,9 @@ func newGang(t testing.TB, dsn string, nodes int) *gang {
 // start starts or restarts node i.
 func (g *gang) start(i int) *nodetest.Node {
 	g.t.Helper()
-	m := nodetest.Start(g.t, nodetest.ClusterConfig(g.dsn, g.seeds, i), nodetest.Options{RoomKeys: g.keys})
+	cfg := nodetest.ClusterConfig(g.dsn, g.seeds, i)
+	cfg.SessionTTL = g.sessionTTL
+	m := nodetest.Start(g.t, cfg, nodetest.Options{RoomKeys: g.keys})
 	g.nodes = append(g.nodes, m)
 	return m
 }

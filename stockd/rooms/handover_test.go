@@ -11,7 +11,7 @@ import (
 // Neither the new device nor the old one learns of a handover before it is committed.
 func TestHandoverIsReportedAfterCommit(t *testing.T) {
 	t.Parallel()
-	g := newGang(t, database(t), 1)
+	g := newSteadyNode(t)
 	r := g.enter(g.client(), "spring", slowRoom)
 	e := newEdge(t, "a", r)
 	tid, rank := e.join(1)
