@@ -3,7 +3,7 @@
 //	crowd ──► Caddy ──► node 1..3 ──► Postgres      faults: kill, pause, handover, restarts, cut connections,
 //	  └──────────────────┘  (also directly)          network partitions, a full disk, failovers
 //	  │
-//	  history ──► porcupine, seat by seat · reconcile · gap meters ──► a report; exit code 1 after a violation or a miss
+//	  history ──► porcupine, seat by seat · reconcile · gap meters ──► a report and the exit code
 //
 // Package demo starts the real programs: stockd, Caddy with the module, and Postgres. Clients (package client/shop)
 // follow the API's rules: they retry with the same Idempotency-Key, honour Retry-After, and fail over to another node.
